@@ -135,7 +135,7 @@ cmd_test() {
 }
 
 test_cluster() {
-  local folder=build/${programs_preset:?} older=()
+  local folder=build/${programs_preset:?}
   local server=$folder/examples/synod-server
   need server rocksdb python faketime iproute2 redis redis-server redis-py curl git openssl-tool
   build "$programs_preset" synod-server synod-server-quorums synod-log synod-judge
@@ -146,9 +146,7 @@ test_cluster() {
     need eatmydata
     build "$programs_preset" synod-server-mutants
     server=$folder/tests/synod-server-mutants
-  elif [[ " $* " != *" --short "* || " $* " == *upgrade* ]] && older_server; then
-    older=(--older build/older/build/release/examples/synod-server)
   fi
-  with_sanitizer_reports python3 -B tests/cluster/run.py --server "$server" ${older[@]+"${older[@]}"} \
+  with_sanitizer_reports python3 -B tests/cluster/run.py --server "$server" \
     --judge "$folder/tests/synod-judge" --quorums "$folder/tests/synod-server-quorums" "$@"
 }

@@ -158,8 +158,8 @@ if(TEST shard)
     txn_expiry_ignores_locks txn_forgets_outcome_early txn_ignores_locks txn_prepared_times_out
     txn_query_ignores_locks txn_resolve_does_not_fence txn_skips_read_validation txn_snapshot_drops_locks
     txn_unknown_is_aborted
-    mesh_admits_older_program partial_limit_is_done shard_initial_state_is_local shard_load_keeps_sessions
-    shard_load_skips_hooks shard_load_wakes_nobody sharded_restore_ignores_clock shards_upgrade_early
+    partial_limit_is_done shard_initial_state_is_local shard_load_keeps_sessions
+    shard_load_skips_hooks shard_load_wakes_nobody sharded_restore_ignores_clock
     stray_shards_keep_serving idle_shared_log_keeps_garbage proposals_ignore_space unclaimed_id_gets_replicas
     leader_trusts_lost_entries shared_log_keeps_erased_groups
     log_outgrows_the_disk diverged_replica_keeps_serving lost_digests_are_forgotten ready_without_majority

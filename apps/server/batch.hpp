@@ -10,11 +10,6 @@
 
 namespace synod_server {
 
-/// The first protocol version whose logs may contain batches.
-inline constexpr std::uint32_t batch_version = 8;
-/// The first with batches in several entries, long responses, far expiry dates, portable math, and
-/// script costs that follow the instructions.
-inline constexpr std::uint32_t large_batch_version = 9;
 /// The first byte of a batch. No `kv_verb` has this value.
 inline constexpr std::byte batch_tag{0x80};
 /// For the commands and watched keys in one entry. Any value fits, and so does the log entry.
@@ -35,7 +30,9 @@ struct batch_limits {
   std::uint32_t script_memory_mib = 64;
   std::uint32_t script_cache_mib = 8;
   std::uint32_t watch_memory_mib = 8;
-  /// From `large_batch_version` on. Encoded as the highest bit of the kind.
+  /// Allows batches in several entries, long responses and far expiry dates, and selects portable
+  /// math and script costs that follow the instructions. Only old log entries lack it. Encoded as
+  /// the highest bit of the kind.
   bool is_protocol_9 = false;
   /// 0: a response must fit a message between nodes, and the batch has neither `id` nor `parts`.
   std::uint32_t response_mib = 0;

@@ -36,7 +36,10 @@ std::string text_of_endpoint(asio::ip::tcp::endpoint const& where) {
 
 clients::clients(asio::io_context& loop, client_limits const& limits, event_log& out,
                  synod::adapters::encryption* tls, users* who)
-    : limits_(limits), out_(out), tls_(tls), users_(who), sweeper_(loop) {}
+    : limits_(limits), out_(out), tls_(tls), users_(who), sweeper_(loop) {
+  limits_.batch.is_protocol_9 = true;
+  limits_.batch.response_mib = limits_.response_mib;
+}
 
 void clients::serve(acceptor_list acceptors, node behind,
                     std::function<void(synod::service_error const*)> ended) {
@@ -223,15 +226,8 @@ void clients::count_protocol_error(connection const& which, std::string_view pro
 
 // --- commands ---
 
-batch_limits const& clients::current_batch_limits() noexcept {
-  limits_.batch.is_protocol_9 = node_->state().protocol() >= large_batch_version;
-  limits_.batch.response_mib = limits_.batch.is_protocol_9 ? limits_.response_mib : 0;
-  return limits_.batch;
-}
-
 void clients::execute(connection& from, std::vector<std::string_view> const& words) {
   ++counts_.commands;
-  current_batch_limits();
   command_info const* const info = find_command(words[0]);
   if (info == nullptr && (same_word(words[0], "post") || same_word(words[0], "host:"))) {
     count_protocol_error(from, "it speaks HTTP");

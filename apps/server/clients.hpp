@@ -58,8 +58,6 @@ class clients final : private synod::adapters::loop_caller {
 
   // For the connections.
   client_limits const& limits() const noexcept { return limits_; }
-  /// `limits().batch`, for the protocol version on which the cluster has agreed by now.
-  batch_limits const& current_batch_limits() noexcept;
   node const& behind() const noexcept { return node_; }
   event_log& out() noexcept { return out_; }
   bool is_draining() const noexcept { return draining_; }

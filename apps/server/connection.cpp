@@ -132,10 +132,6 @@ void connection::issue() {
       finish(r, error_of(synod::call_status::timed_out, r.what));
       continue;
     }
-    if (r.what.has_batch() && all_.behind()->state().protocol() < batch_version) {
-      if (gives_up_on_upgrade(r, now)) continue;
-      return;
-    }
     if (r.what.form == reply_form::page && told_ != 0) return;  // the log takes no kv_scan
     // A question behind a command goes with it, instead of waiting for its sync. A command waits
     // for the questions before it, which may have to be asked again.
@@ -167,19 +163,6 @@ void connection::issue() {
   }
 }
 
-// A cluster that has just started needs a leader, and then a moment, to agree on its version.
-bool connection::gives_up_on_upgrade(request& r, clock::time_point now) {
-  bool const has_leader = all_.behind()->current_metrics().who_leads.leader.has_value();
-  bool const is_settled = has_leader && all_.behind()->state().protocol() != 0 &&
-                          now >= r.due - all_.limits().request_timeout + std::chrono::seconds{1};
-  if (now < r.due && !is_settled) return false;
-  if (now >= r.due) reject_backlog();
-  finish(r, has_leader ? "ERR not executed: this command needs protocol version 8; upgrade and "
-                         "start every node of the cluster"
-                       : error_of(synod::call_status::timed_out, r.what));
-  return true;
-}
-
 void connection::on_reply(std::uint64_t number, synod::call_status status,
                           std::span<std::byte const> answer) {
   if (number < first_ || number - first_ >= slots_.size()) return;  // of one that had this place
@@ -208,7 +191,7 @@ void connection::on_reply(std::uint64_t number, synod::call_status status,
   }
   held_ -= r.what.command.size();
   bool const is_rewritten = fall_back_to_full_scan(r.what, answer);
-  bool const is_too_long = all_.limits().batch.is_protocol_9 && is_too_long_read(r.what, answer);
+  bool const is_too_long = is_too_long_read(r.what, answer);
   if (is_too_long) make_long_read(r.what, all_.limits().batch, r.protocol);
   held_ += r.what.command.size();
   if (r.what.replies_value) expected_ = std::max(answer.size() + 64, expected_ - expected_ / 8);

@@ -56,7 +56,7 @@ struct client_limits {
   std::size_t max_memory_bytes = 128 << 20;  ///< of all connections
   std::chrono::milliseconds request_timeout{2500};
   std::size_t max_transaction_bytes = 32 << 20;
-  std::uint32_t response_mib = 32;  ///< for `batch`, once the cluster has protocol 9
+  std::uint32_t response_mib = 32;  ///< for `batch`
   batch_limits batch = {};
 };
 
@@ -156,7 +156,6 @@ class connection : public std::enable_shared_from_this<connection> {
   void on_part_sent(request& r, synod::call_status status);
   void allow_long_response(request& r, bool in_log);
   void on_long_response(request& r, std::string response);
-  bool gives_up_on_upgrade(request& r, clock::time_point now);
   void fail(std::uint64_t number, synod::call_status status);
   void reject_backlog();
   bool has_backlog() const noexcept;

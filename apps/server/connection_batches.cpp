@@ -32,11 +32,9 @@ void connection::on_part_sent(request& r, synod::call_status status) {
 void connection::allow_long_response(request& r, bool in_log) {
   bool const is_read = in_log && r.what.form == reply_form::values;
   if ((!is_read && !r.what.has_batch()) || synod::is_entry(r.what.how)) return;
-  batch_limits const& limits = all_.current_batch_limits();
-  if (!limits.is_protocol_9) return;
+  batch_limits const& limits = all_.limits().batch;
   held_ -= r.what.command.size();
   if (is_read) make_long_read(r.what, limits, r.protocol);
-  if (r.what.batch_id == 0) upgrade_batch(r.what, limits);
   held_ += r.what.command.size();
   r.expects_long_response.reset();
   r.expects_long_response = all_.behind()->state().inner().mailbox().expect(

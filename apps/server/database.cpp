@@ -520,15 +520,6 @@ void translate_batch(command_batch batch, bool may_store, translation& into) {
   if (batch.kind == batch_kind::watch) into.form = reply_form::watched;
 }
 
-void upgrade_batch(translation& asked, batch_limits const& limits) {
-  auto batch = decode_batch(asked.command);
-  if (!batch) return;
-  batch->limits.is_protocol_9 = true;
-  batch->limits.response_mib = limits.response_mib;
-  batch->id = asked.batch_id = new_batch_id();
-  asked.command = encode_batch(*batch);
-}
-
 void make_long_read(translation& asked, batch_limits const& limits, std::uint8_t resp) {
   auto words = split_list(*machine::key_list{std::span{asked.command}.subspan(1)}.next());
   words.insert(words.begin(), "mget");

@@ -85,8 +85,6 @@ void translate(command_info const& info, argument_list words, translation& into,
                batch_limits const& limits = {}, std::uint8_t resp = 2);
 /// Adds the wall clock to the batch. Unless it `may_store` values, it is accepted at the quota.
 void translate_batch(command_batch batch, bool may_store, translation& into);
-/// Rewrites a batch that was translated before the cluster had agreed on protocol 9.
-void upgrade_batch(translation& asked, batch_limits const& limits);
 
 /// Rewrites an MGET as a batch, whose response may be long.
 void make_long_read(translation& asked, batch_limits const& limits, std::uint8_t resp);

@@ -13,9 +13,6 @@ using namespace arguments;
 
 namespace {
 
-constexpr char const* transaction_too_long =
-    "LIMIT the commands and watched keys of a transaction exceed 1 MiB";
-
 void respond_status(connection& to, std::string_view text) {
   to.reply([&](reply_writer& r) { r.simple(text); });
 }
@@ -83,10 +80,6 @@ void client_transaction::enqueue(clients& all, connection& from, command_info co
     return reject(from, "ERR Command not allowed inside a transaction");
   }
   if (has_failed_) queued_.clear();
-  if (!all.limits().batch.is_protocol_9 &&
-      queued_.size() + watched_bytes_ > max_transaction_bytes) {
-    return reject(from, transaction_too_long);
-  }
   if (queued_.size() > std::max(all.limits().max_transaction_bytes, max_transaction_bytes))
     return reject(from, "LIMIT the commands of a transaction exceed --max-transaction-mib");
   may_store_ = may_store_ || what.may_store();

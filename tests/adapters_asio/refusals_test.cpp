@@ -119,6 +119,20 @@ TEST_CASE("Another version of the protocol is told so, however its hello goes on
   CHECK(until(io, [&] { return s.is_closed(); }));
 }
 
+TEST_CASE("A program before 0.3.0 is rejected, and both sides can tell why") {
+  boost::asio::io_context io;
+  auto const where = locations(2);
+  ear second;
+  node two(io, identity(2), where, second);
+  stranger s(io, where[1].at.port);
+  s.say(frame_kind::hello, peer_hello{9, identity(1), {2}, 5});
+  REQUIRE(until(io, [&] { return s.first_kind() == frame_kind::refusal; }));
+  auto const why = decode<peer_refusal>(scan_frame(s.heard, max_hello_bytes)->body);
+  REQUIRE(why);
+  CHECK(to_text(*why).find("before synod 0.3.0") != std::string::npos);
+  CHECK(to_text({why->why, why->expected, why->found}).ends_with("upgrade that side"));
+}
+
 TEST_CASE("The node with the higher id does not dial: it is told who does") {
   boost::asio::io_context io;
   auto const where = locations(2);

@@ -47,7 +47,6 @@ def options_of(arguments):
     parser = argparse.ArgumentParser(prog="run.py", description=__doc__.split("\n", 1)[0])
     parser.add_argument("--server", type=pathlib.Path, required=True, help="the program synod-server")
     parser.add_argument("--judge", type=pathlib.Path, required=True, help="the program synod-judge")
-    parser.add_argument("--older", type=pathlib.Path, help="synod-server of the version before this one")
     parser.add_argument("--quorums", type=pathlib.Path, help="the program synod-server-quorums")
     parser.add_argument("--protocol", default="raft", choices=["raft", "paxos", "zab"], help="of the servers")
     parser.add_argument("--work", type=pathlib.Path, default=pathlib.Path("build/cluster"),
@@ -56,7 +55,7 @@ def options_of(arguments):
     parser.add_argument("--jobs", type=int, default=0, help="runs side by side (default: as many as cores, "
                         "at most 4); one without namespaces")
     parser.add_argument("--only", default="", help="names of cases, or beginnings of them, with commas")
-    parser.add_argument("--short", action="store_true", help="few faults a case, and no upgrade: what CI runs")
+    parser.add_argument("--short", action="store_true", help="few faults a case: what CI runs")
     parser.add_argument("--seed", type=int, default=None, help="of the first run; later ones count on")
     parser.add_argument("--seconds", type=int, default=0, help="in all: past them no case is begun, "
                         "and that is a failure (default: no bound)")
@@ -79,7 +78,7 @@ def run_one(options):
     os.environ["TSAN_OPTIONS"] = "allocator_release_to_os_interval_ms=-1:" + os.environ.get("TSAN_OPTIONS", "")
     chosen = CASES[options.one]
     context = Context(options.server, options.judge, options.work, chosen.seconds, chosen.requests,
-                      options.seed, not options.short, options.protocol, options.older, options.quorums)
+                      options.seed, not options.short, options.protocol, options.quorums)
     try:
         chosen.run(context)
         print(f"    {elapsed():6.1f} s  of at most {chosen.seconds}; "
@@ -127,8 +126,6 @@ def run_mutants(options):
 def run_all(options):
     chosen = [name for name in CASES
               if not options.only or any(name.startswith(one) for one in options.only.split(","))]
-    if options.short and not options.only:
-        chosen.remove("upgrade")  # from 0.1.1; CI runs `./dev compatibility upgrade`, from the last release
     if not chosen:
         complain(f"no case is called '{options.only}'; --list names them")
         return 2
@@ -161,7 +158,6 @@ def main():
     options = options_of(sys.argv[1:])
     options.server, options.judge = options.server.resolve(), options.judge.resolve()
     options.work = options.work.resolve()
-    options.older = options.older and options.older.resolve()
     options.quorums = options.quorums and options.quorums.resolve()
     if options.one:
         return run_one(options)

@@ -66,11 +66,8 @@ def write_recovery(release: ReleaseWithSchemas, out: Path) -> None:
         shutil.move(nodes / "1", out / "recovered")
 
 
-def writers_of(release: ReleaseWithCoordinator, protocol: int) -> dict[str, Callable[[Path], None]]:
+def writers_of(release: ReleaseWithCoordinator) -> dict[str, Callable[[Path], None]]:
     """The archives of 1a226ec5 or a later release, without the commit in their names."""
-
-    def handshakes(kind: str, out: Path) -> None:
-        record_handshakes(release.writer("handshake_roles"), kind, out, protocol)
 
     def coordinator(out: Path) -> None:
         programs = release.program("synod-coordinator"), release.program("synodctl")
@@ -91,14 +88,14 @@ def writers_of(release: ReleaseWithCoordinator, protocol: int) -> dict[str, Call
         "sharded": lambda out: write_sharded(release, out, partial=True),
         "sharded-forced": lambda out: write_forced(release, out),
         "diverged": lambda out: release.run("write_diverged", out, ",".join(peer_entries(3))),
-        "handshakes": lambda out: handshakes("plain", out),
-        "sharded-handshakes": lambda out: handshakes("sharded", out),
     }
 
 
 def later_writers_of(release: ReleaseWithSchemas) -> dict[str, Callable[[Path], None]]:
     """The same for 32f306fa."""
-    return writers_of(release, protocol=10) | {
+    return writers_of(release) | {
+        "handshakes": lambda out: record_handshakes(release.writer("handshake_roles"), "plain", out, 10),
+        "sharded-handshakes": lambda out: record_handshakes(release.writer("handshake_roles"), "sharded", out, 10),
         "protocol-0-server": lambda out: write_at_protocol_0(release.server(), out),
         "protocol-0-handshakes": lambda out: record_handshakes(release.writer("handshake_roles"), "plain", out, 10, absent=1),
         "disk-migration": lambda out: release.run("write_migration", out),
@@ -147,11 +144,9 @@ def main() -> None:
         "cf587d5-etcd": lambda out: write_etcd(third.etcd(), out),
         "cf587d5-coordination": lambda out: third.run("write_coordination", out, ",".join(peer_entries(3))),
         "cf587d5-sharded": lambda out: write_sharded(third, out),
-        "cf587d5-handshakes": lambda out: record_handshakes(third.writer("handshake_roles"), "plain", out),
-        "cf587d5-sharded-handshakes": lambda out: record_handshakes(third.writer("handshake_roles"), "sharded", out),
     }
     fourth, fifth = ReleaseWithCoordinator(work, "1a226ec5"), ReleaseWithSchemas(work, "32f306fa")
-    writers |= {f"1a226ec5-{name}": write for name, write in writers_of(fourth, protocol=9).items()}
+    writers |= {f"1a226ec5-{name}": write for name, write in writers_of(fourth).items()}
     writers |= {f"32f306fa-{name}": write for name, write in later_writers_of(fifth).items()}
     for name, write in writers.items():
         target = FIXTURES / f"{name}.tar.gz"

@@ -138,7 +138,7 @@ def execute_command(node: Process) -> None:
     expect_line(node, "done")
 
 
-def record_handshakes(program: Path, kind: str, out: Path, protocol: int = 8, absent: int = 0) -> None:
+def record_handshakes(program: Path, kind: str, out: Path, protocol: int, absent: int = 0) -> None:
     """`protocol` is the program's. `absent` members never start, which keeps a plain cluster at protocol 0."""
     recorder = Recorder(program, kind, out, protocol, absent)
     recorder.bootstrap("pair-1", "pair-2")

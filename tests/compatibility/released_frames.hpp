@@ -22,8 +22,7 @@ struct release {
   std::uint64_t protocol;
   bool lacks_node_3 = false;  ///< it has never started, so the cluster has agreed on no protocol
 };
-inline constexpr release releases[] = {
-    {"cf587d5", 8}, {"1a226ec5", 9}, {"32f306fa", 10}, {"32f306fa", 10, true}};
+inline constexpr release releases[] = {{"32f306fa", 10}, {"32f306fa", 10, true}};
 
 /// Describes what a release depends on in a frame. It omits random values and whatever the release
 /// lets later versions vary: protocol numbers within its range, and trailing bytes where it skips
@@ -64,8 +63,8 @@ class frame_summary {
     std::uint64_t const node = show("node", 8);
     show("boot", 8);
     show("disk", 8);
-    protocol_ >= 10 && node == 0 ? show("schemas", 8) : number(8);  // or a node's process
-    text();                                                         // about
+    node == 0 ? show("schemas", 8) : number(8);  // or a node's process
+    text();                                      // about
     add("founders=" + text());
     std::string const protocol = text();
     add("protocol=" + protocol);
@@ -88,7 +87,6 @@ class frame_summary {
     add("ready");
     if (sender != side::acceptor || rest_.empty()) return;
     add("holds queries");
-    if (protocol_ < 10) return;
     require(number(4) >= protocol_, "its own protocol or a later one");
     show("schemas", 8);
   }
@@ -100,7 +98,7 @@ class frame_summary {
     for (auto disks = number(1); disks > 0; --disks) show("node", 8), show("disk", 8);
     add("founders=" + std::string{take(number(1))});
     take(number(1) * 40);  // the marks of other nodes
-    if (protocol_ >= 9) generation();
+    generation();
   }
   void generation() {
     if (rest_.empty()) return add("generation=0 applies-for=0 logs-no-members=0 members=");
@@ -139,7 +137,7 @@ class frame_summary {
     show("limits", 8);
     show("origin", 8);
     add(number(8) != 0 ? "has a map" : "has no map");
-    if (protocol_ < 9 || rest_.empty()) return;
+    if (rest_.empty()) return;
     if (node != 0) return history_hello();
     add("calls");  // a later client may have more
     for (auto lists = number(4); lists > 0; --lists) skip_layouts(number(4));
@@ -149,11 +147,11 @@ class frame_summary {
     show("max-sessions", 4);
     show_bytes("transaction-limits", take(28));
     show("bootstrapped", 1);
-    if (protocol_ >= 10) show_bytes("recovery", take(25));
+    show_bytes("recovery", take(25));
   }
   void notice() {
     std::uint64_t const type = number(1);
-    require(type <= (protocol_ >= 10 ? 8U : protocol_ == 9 ? 7U : 4U), "a known notice");
+    require(type <= 8, "a known notice");
     switch (type) {
       case 0: introduction(); break;
       case 1: add("progress"), take(16); break;

@@ -14,14 +14,11 @@ from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 from payment_cluster import PaymentCluster, ProcessCase, ask
-from release_build import FIXTURES, LAST_RELEASE, ReleaseWithApps, ReleaseWithSchemas
+from release_build import FIXTURES, LAST_RELEASE, ReleaseWithSchemas
 from server_process import cluster, free_addresses, http_text, start_all, wait_until
 
-RELEASES = {"cf587d5": ReleaseWithApps, LAST_RELEASE: ReleaseWithSchemas}
 STEPS = [(0, "new"), (0, "old"), (0, "new"), (1, "new"), (2, "new")]  # with one rollback
 WRITES_PER_STEP = 50
-# The protocol from which limits can be set, and a deleted topic continues its offsets.
-LIMITS_PROTOCOL = 9
 
 
 def protocol_of(tree):
@@ -90,9 +87,7 @@ class Upgrade(ProcessCase):
         for n in range(3):
             restart(n, "old")
         old, new, admin = (self.spawn(self.roles[v], kind, ",".join(clients)) for v in ("old", "new", "new"))
-        had_limits = self.protocols["old"] >= LIMITS_PROTOCOL
-        if had_limits:
-            wait_for_limits()
+        wait_for_limits()
         # Topics with the same first letter are in one shard.
         for topic in ("a1", "a2", "a3", "a4"):
             self.assertEqual(ask(admin, f"produce {topic}"), "1")
@@ -102,11 +97,8 @@ class Upgrade(ProcessCase):
             for n, version in STEPS:
                 progress()
                 wait_for_protocol("old")
-                if had_limits:
-                    wait_for_limits()
-                    offset += 1
-                else:
-                    self.assertIn("some node does not know", ask(admin, "limit 9"))
+                wait_for_limits()
+                offset += 1
                 self.assertEqual(recreate_topic(admin), offset)
                 restart(n, version)
             wait_for_protocol("new")
@@ -227,7 +219,6 @@ class PaymentUpgrade(ProcessCase):
 
 def main():
     parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("--from", dest="release", choices=RELEASES, default=LAST_RELEASE, help="default: %(default)s")
     parser.add_argument("work", type=Path, help="keeps the release's programs")
     parser.add_argument("bin", type=Path, help="has today's synod-server and synod-*-roles")
     arguments, rest = parser.parse_known_args()
@@ -235,15 +226,12 @@ def main():
     for program in (roles, server):
         if not program.is_file():
             parser.error(f"{program} is missing; build the target {program.name}")
-    release = RELEASES[arguments.release](arguments.work.resolve(), arguments.release)
+    release = ReleaseWithSchemas(arguments.work.resolve(), LAST_RELEASE)
     old_roles, old_server = release.upgrade_programs()
     Upgrade.roles, Upgrade.servers = {"old": old_roles, "new": roles}, {"old": old_server, "new": server}
     Upgrade.protocols = {"old": protocol_of(release.root), "new": protocol_of(FIXTURES.parents[2])}
-    cases = ["Upgrade"]
-    if isinstance(release, ReleaseWithSchemas):
-        PaymentUpgrade.roles = {"old": release.writer("payment_roles"), "new": roles.with_name("synod-payment-roles")}
-        cases.append("PaymentUpgrade")
-    unittest.main(argv=[sys.argv[0], *rest], defaultTest=cases)
+    PaymentUpgrade.roles = {"old": release.writer("payment_roles"), "new": roles.with_name("synod-payment-roles")}
+    unittest.main(argv=[sys.argv[0], *rest], defaultTest=["Upgrade", "PaymentUpgrade"])
 
 
 if __name__ == "__main__":

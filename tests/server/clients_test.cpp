@@ -382,7 +382,7 @@ TEST_CASE("clients: no command goes without a reply", "[server]") {
   for (command_info const& each : all_commands()) {
     CAPTURE(each.name);
     world in;
-    in.behind.agree_on(batch_version);
+    in.behind.agree_on(synod::oldest_protocol_version);
     client me{in};
     std::string line{each.name};
     for (int words = std::abs(each.arity); words > 1; --words) line += " 1";

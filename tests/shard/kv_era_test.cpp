@@ -207,43 +207,12 @@ TEST_CASE("sharded limits: a partial change is unknown, and can be repeated",
   CHECK(seen.contains(call_status::shard_unavailable));
 }
 
-TEST_CASE_METHOD(dispenser_rig,
-                 "sharded upgrade: waits for every node, then rejects older programs",
-                 "[shards_upgrade_early][mesh_admits_older_program]") {
-  auto const rejection_of_old_peer = [&] {
-    kill(1);
-    sharding::node_identity identity{*hosts[1].disk, hosts[1].options};
-    REQUIRE(!identity.open({}, sharding::machine_program{1}, 1));
-    sharding::mesh_hello old = identity.hello({1});
-    old.peer.from.node = {3};
-    old.history.reset();
-    auto const why = identity.check(old);
-    hosts[1].disk->crash(1);
-    return why ? why->found : "";
-  };
+TEST_CASE_METHOD(dispenser_rig, "sharded upgrade: waits for no absent node") {
+  for (std::size_t const id : {1U, 2U})
+    hosts[id].options.bootstrap = synod::bootstrap_policy::majority;
   start({1});
   hosts[1].disk->put_record("bootstrap", {});  // as in the directory of an older release
   start({2});
-  synod::backup(service, file);
-  CHECK(restore_error().ends_with("start, upgrade or remove the others"));
-  CHECK(!service.call("a", take_number{}).value().has_history_rules);
-  CHECK(synod::set_limit(service, "transactions.max_images", 3).status() ==
-        call_status::not_understood);
-  CHECK(rejection_of_old_peer().empty());
-
-  start({1});
-  world.pass(seconds(10));
-  start({3});
-  world.pass(seconds(10));
-  for (sharding::group_id shard = 0; shard < shards; ++shard) {
-    CHECK(hosts[1].process->node->groups().is_asleep(shard));
-    CHECK(service.call(fake_store::key(shard), take_number{}).value().has_history_rules);
-  }
-  CHECK(rejection_of_old_peer().ends_with("run the newer program there"));
-}
-
-TEST_CASE_METHOD(dispenser_rig, "sharded upgrade: a new service needs only a majority") {
-  start({1, 2});
   synod::backup(service, file);
   CHECK(restore_error().empty());
   CHECK(service.call("a", take_number{}).value().has_history_rules);

@@ -55,7 +55,7 @@ TEST_CASE("mesh: nodes that were added without `joins` stop", "[stray_shards_kee
   CHECK(write_to(rig.client()) == call_status::done);
 }
 
-TEST_CASE("mesh: a single group and a newer protocol are rejected") {
+TEST_CASE("mesh: a single group, an older and a newer protocol are rejected") {
   mesh_hello ours;
   ours.peer.from.agrees_by = mesh_protocol;
   adapters::peer_hello single;
@@ -66,6 +66,12 @@ TEST_CASE("mesh: a single group and a newer protocol are rejected") {
   auto const received = adapters::judge(
       adapters::read_hello(mesh_bytes(ours.peer, ours.shard)).value(), single.from, {}, {});
   CHECK(refusal_text(received.value()) == "it runs a single group, not a sharded service");
+
+  mesh_hello older = ours;
+  older.peer.protocol = oldest_protocol_version;
+  CHECK(!check_hello(older, ours));
+  --older.peer.protocol;
+  CHECK(refusal_text(check_hello(older, ours).value()).ends_with("upgrade that side"));
 
   mesh_hello newer = ours;
   ++newer.shard.version;

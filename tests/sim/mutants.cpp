@@ -95,7 +95,6 @@ constexpr placed in_changes[] = {
     {"protocol_proposed_once", "a node proposes a protocol once in its life"},
     {"announces_once", "a node whose announcement was taken out does not repeat it"},
     {"old_program_goes_on", "a node goes on under a protocol that it does not know"},
-    {"amends_before_all_know", "a new kind of entry is executed by whoever knows it"},
     {"calls_before_all_know", "so is a new call"},
     {"members_before_all_know", "so is a call with a new member"},
     {"acts_by_own_version", "new rules apply from the start of the new program"},

@@ -56,7 +56,7 @@ class Tiers(unittest.TestCase):
                                    "test --cluster --mutants", "TSAN test --all", "TSAN test --cluster",
                                    "sim --seeds", "sim --nodes --seeds", "sim --nodes --mutants",
                                    "sim --shards --seeds", "sim --shards --mutants", "sim --shards --zone-loss",
-                                   "compatibility sources", "compatibility older-upgrade", "bench overload"]}
+                                   "compatibility sources", "bench overload"]}
         for tier, expected in modes.items():
             script = text(f".ci/{tier}").replace('"${sanitized[@]}"', "./dev ASAN")
             script = script.replace("env SYNOD_PRESET=tsan ./dev", "./dev TSAN")

@@ -11,8 +11,8 @@ namespace synod::inline SYNOD_ABI {
 /// Of this program. It rises with everything new in messages, logs and snapshots.
 inline constexpr std::uint32_t protocol_version = 11;
 /// The programs of that version and of later ones work together with this one, so that a cluster
-/// can be upgraded node by node.
-inline constexpr std::uint32_t oldest_protocol_version = 5;
+/// can be upgraded node by node. Every member is known to support it, connected or not.
+inline constexpr std::uint32_t oldest_protocol_version = 10;
 /// Since which lists of nodes are amended (`session_amend_nodes`), and name learners and
 /// priorities.
 inline constexpr std::uint32_t amended_nodes_version = 6;

@@ -12,6 +12,7 @@
 #include "synod/base/abi.hpp"
 #include "synod/base/ids.hpp"
 #include "synod/base/mutant.hpp"
+#include "synod/base/protocol_version.hpp"
 #include "synod/base/time.hpp"
 #include "synod/machine/session_nodes.hpp"
 #include "synod/quorum/membership.hpp"
@@ -39,6 +40,7 @@ std::vector<node_id> readers_of_log(node_id self, auto const& core, auto const& 
 }  // namespace detail
 
 /// Once every node runs a program that knows a later version, whoever leads says so in the log.
+/// The `oldest_protocol_version` waits for nobody, because older nodes cannot connect.
 class protocol_agreement {
  public:
   /// An entry that has not come into force is proposed again after `retry`.
@@ -51,15 +53,18 @@ class protocol_agreement {
   std::vector<std::byte> due(auto const& core, auto const& state, auto const& listed,
                              auto const& protocol_of, instant now) {
     std::uint32_t const own = state.limits().known_protocol;
-    if (state.protocol() >= own || now < next_ || !core.leadership().leads) return {};
+    if (state.protocol() >= own || !core.leadership().leads) return {};
+    if (state.protocol() < proposed_ && now < next_) return {};
     std::vector<std::uint32_t> known;
     for (node_id const node : detail::readers_of_log(self_, core, listed)) {
       std::uint32_t const version = node == self_ ? own : protocol_of(node);
-      if (SYNOD_MUTANT(upgrade_forgets_the_absent, true, version != 0)) known.push_back(version);
+      if (SYNOD_MUTANT(upgrade_forgets_the_absent, true, version != 0))
+        known.push_back(version != 0 ? version : oldest_protocol_version);
     }
     std::sort(known.begin(), known.end());
     std::uint32_t const by_all = SYNOD_MUTANT(OM13, known.front(), known[(known.size() - 1) / 2]);
     if (by_all <= state.protocol()) return {};
+    proposed_ = by_all;
     next_ = SYNOD_MUTANT(protocol_proposed_once, now + retry_, instant{~std::uint64_t{0}});
     return machine::framed_command(machine::session_protocol{by_all});
   }
@@ -67,6 +72,7 @@ class protocol_agreement {
  private:
   node_id self_;
   duration retry_;
+  std::uint32_t proposed_ = 0;
   instant next_;
 };
 

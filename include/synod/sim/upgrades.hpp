@@ -148,10 +148,6 @@ class sim_upgrades {
     adapters::detail::raise_protocol(host.protocol, view, state, hello_of, now);
     host.turn.run(view, state, host.calls, now);
     if (host.turn.is_announced()) nodes_[slot].counts_as_new = nodes_[slot].is_new;
-    if (core.leadership().leads && !sim_->healed() && random_.below(16) == 0) {
-      std::byte const list[] = {static_cast<std::byte>(random_())};  // new in protocol 6
-      view.propose_here(machine::framed_command(machine::session_amend_nodes{list, {}}));
-    }
   }
 
   void operate(std::optional<std::size_t> leader) {

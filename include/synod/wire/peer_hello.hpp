@@ -4,6 +4,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <cstdlib>
 #include <optional>
 #include <span>
 #include <string>
@@ -125,7 +126,14 @@ inline std::string to_text(peer_refusal const& r) {
   char const* const only_clients =
       "this port accepts only clients: nodes connect to the address in `peers`";
   switch (r.why) {
-    case hello_refusal::another_protocol: return "another protocol version" + instead;
+    case hello_refusal::another_protocol:
+      for (std::string const* version : {&found, &expected}) {
+        if (std::strtoul(version->c_str(), nullptr, 10) < oldest_protocol_version) {
+          return "another protocol version" + instead +
+                 ": programs before synod 0.3.0 cannot connect to this release; upgrade that side";
+        }
+      }
+      return "another protocol version" + instead;
     case hello_refusal::another_cluster: return "another cluster" + instead;
     case hello_refusal::own_id:
       return "node " + found + " was contacted by a node with the same ID";

@@ -46,7 +46,6 @@ class Context:
     seed: int
     long: bool
     protocol: str = "raft"
-    older: pathlib.Path | None = None  # a server of the version before this one
     quorums: pathlib.Path | None = None  # a server with other quorums than a majority
     history: History = field(default_factory=History)
 

@@ -87,7 +87,6 @@ class Run:
                    "--judge", options.judge, "--work", self.folder, "--seed", self.seed,
                    "--protocol", options.protocol]
         command += ["--short"] if options.short else []
-        command += ["--older", options.older] if options.older else []
         command += ["--quorums", options.quorums] if options.quorums else []
         if shutil.which("setpriv"):
             command = ["setpriv", "--pdeathsig", "KILL", "--", *command]

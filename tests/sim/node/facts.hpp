@@ -31,7 +31,6 @@ struct disk_record {
   bool forgot_join = false;
   bool joins = false;
   bool has_joined = false;
-  bool joined_older_programs = false;  ///< whose log has no generations
   bool is_reverted = false;
   bool has_lost_state = false;  ///< to a revert: entries, a term or a vote
   ballot lost_term;             ///< the latest that it had entered before a revert
@@ -98,10 +97,9 @@ struct group_facts {
   bool waits_for_all = false;
   /// Of the programs that are installed from now on.
   std::uint32_t protocol = protocol_version;
-  bool has_older_machine = false;   ///< likewise
-  bool had_older_programs = false;  ///< with an older protocol
-  bool has_poison = false;          ///< a command throws, and has not been rejected
-  std::string last_failure;         ///< of any node
+  bool has_older_machine = false;  ///< likewise
+  bool has_poison = false;         ///< a command throws, and has not been rejected
+  std::string last_failure;        ///< of any node
   std::deque<disk_record> disks;
   std::deque<member_run> runs;
   std::array<node_slot, max_hosts> slots;

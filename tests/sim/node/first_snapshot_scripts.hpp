@@ -36,11 +36,11 @@ class first_snapshot_scripts : public script_base {
   }
   void join_after_upgrade() {
     upgrade();
-    ++install(4, {1, 2, 3, 4}, true).arguments.origin;
-    group_.start(4);
+    ++install(2, {1, 2}, true).arguments.origin;
+    group_.start(2);
     sim_.run_for(seconds(3));
     release_snapshots();
-    write(4);
+    write(2);
   }
   void back_up_after_upgrade() {
     upgrade();
@@ -55,18 +55,14 @@ class first_snapshot_scripts : public script_base {
   }
 
  private:
+  /// Opens the directory of a single node from before `history_version`.
   void upgrade() {
     group_.protocol = history_version - 1;
-    group_.had_older_programs = true;
-    bootstrap({1, 2, 3});
-    group_.protocol = protocol_version;
-    for (std::size_t const id : {1U, 2U, 3U}) {
-      group_.slots[id].protocol = protocol_version;
-      hold_snapshots(id);
-      restart(id);
-      write(id);
-    }
-    write(1);
+    bootstrap({1});
+    group_.protocol = group_.slots[1].protocol = protocol_version;
+    hold_snapshots(1);
+    restart(1);
+    sim_.run_for(seconds(2));
   }
   void hold_snapshots(std::size_t id) {
     hosts_[id].snapshot_in_place_bytes = 0;

@@ -40,7 +40,6 @@ class simulated_group : public group_facts {
         hosts_(lost.hosts_),
         number_(lost.number_),
         calls_(lost.calls_) {
-    had_older_programs = lost.had_older_programs;
     calls_->recovered(*this, recovery);
   }
   simulated_group(simulated_group const&) = delete;
@@ -56,8 +55,6 @@ class simulated_group : public group_facts {
   bool has_large_states = false;   ///< most of those take several log entries
   std::string adopted_record;      ///< in the database of each founder
 
-  /// Whether the log has the initial state and the limits.
-  bool logs_settings() const { return !had_older_programs; }
   simulated_process& host(std::size_t id) { return hosts_[id]; }
   call_oracle& calls() { return *calls_; }
   std::string address_of(std::size_t id) const { return "h:" + std::to_string(100 * number_ + id); }
@@ -158,7 +155,7 @@ class simulated_group : public group_facts {
 
   /// A call with a `timeout` is a probe, which no quota may reject.
   void call(std::size_t id, delivery how, bool is_ordered, std::optional<duration> timeout = {}) {
-    if (!slots[id].is_up() || (how == call_oracle::sets_limit && !logs_settings())) return;
+    if (!slots[id].is_up()) return;
     member_run& run = *slots[id].run;
     duration const span = timeout ? *timeout : sim.up_to(milliseconds(sim.one_in(8) ? 2000 : 400));
     auto const command = calls_->submit(run, *run.service, how, is_ordered, hosts_[id].now() + span,
@@ -229,9 +226,6 @@ class simulated_group : public group_facts {
     limits.max_outstanding += extra;
     limits.max_reply_bytes += extra;
     limits.known_protocol = slot.protocol;
-    // That protocol takes a log with a snapshot of the first entry for a used one.
-    if (slot.protocol < history_version && setup.options.snapshot_entries == 1)
-      setup.options.snapshot_entries = 2;
     setup.tuning.sessions.seed = sim.bits();
     setup.options.open_log = [&disk](log_opening const& by, std::string&) {
       disk.store->hooks.on_progress = by.on_progress;

@@ -36,8 +36,7 @@ class identity_oracle final : public wire_tap {
   void wrote_entries(disk_record& disk) {
     if (disk.joins && disk.store->live().last() != log_index{} &&
         !std::exchange(disk.has_joined, true)) {
-      disk.joined_older_programs = disk.store->note(adapters::detail::joined_at_note).has_value();
-      if (disk.joined_older_programs && !facts_.had_older_programs)
+      if (disk.store->note(adapters::detail::joined_at_note))
         sim_.fail("admission: " + disk.name() + " joins without a generation");
       if (disk.replaces_wiped) sim_.count("seen: a wiped node joins as a new member");
     }
@@ -88,7 +87,7 @@ class identity_oracle final : public wire_tap {
       disk.is_removed = true;
       return sim_.count("seen: stopped by its removal");
     }
-    if (kind == failure_kind::internal && facts_.slots[disk.node].protocol < history_version)
+    if (kind == failure_kind::internal && facts_.slots[disk.node].protocol < protocol_version)
       return sim_.count("seen: an older program cannot read its cluster's log");
     if (kind == failure_kind::internal && facts_.slots[disk.node].has_older_machine)
       return sim_.count("seen: an older machine cannot read its cluster's log");
@@ -147,8 +146,7 @@ class identity_oracle final : public wire_tap {
     if (!has_cluster(*host.disk)) return;
     disk_record const* const before = std::exchange(host.disk->admitted[disk.node], &disk);
     // The log may give the ID to a joining node, as a new member.
-    bool const may_change = before != nullptr && (before->joins || disk.joins) &&
-                            facts_.slots[host.disk->node].protocol >= history_version;
+    bool const may_change = before != nullptr && (before->joins || disk.joins);
     // A newcomer with an empty log defers to the disks that the members have admitted.
     bool const was_empty = std::exchange(host.disk->admitted_while_empty[disk.node],
                                          host.disk->joins && !host.disk->has_joined);
@@ -178,9 +176,7 @@ class identity_oracle final : public wire_tap {
     }
     bool const counts = acknowledges || sent.type == type::vote || sent.type == type::vote_reply ||
                         sent.type == type::confirm_reply;
-    bool const has_forgotten =
-        from.has_lost_state || (from.replaces_wiped && from.joins && from.joined_older_programs);
-    if (!counts || !has_forgotten || reaches_a_witness(frame.from)) return;
+    if (!counts || !from.has_lost_state || reaches_a_witness(frame.from)) return;
     note_unwitnessed_loss();
     // It supports a leader whose successor it may have elected.
     note_harm((acknowledges || sent.type == type::confirm_reply) && sent.term < from.lost_term);

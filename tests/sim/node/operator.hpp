@@ -30,7 +30,7 @@ class group_operator {
     group_.switches_to_never = sim_.one_in(6);
     sim_.count(group_.waits_for_all ? "bootstrap: all" : "bootstrap: majority");
     if (group_.switches_to_never) sim_.count("bootstrap: never, after the first start");
-    group_.had_older_programs = !is_on_disk() && sim_.one_in(6);
+    if (sim_.one_in(6)) group_.protocol = oldest_protocol_version;
     group_.has_older_machine =
         (is_on_disk() || group_.kind.machine == machine_kind::coordination) && sim_.one_in(4);
     if (is_on_disk() && sim_.one_in(3)) {
@@ -39,8 +39,8 @@ class group_operator {
       group_.adopted_record.assign(is_large ? 600'000 : 1, 'a');  // three chunks, or one
       sim_.count("bootstrap: adopted databases");
     }
-    if (group_.had_older_programs || group_.has_older_machine) schedule_upgrade();
-    group_.varies_arguments = group_.logs_settings() && sim_.one_in(2);
+    if (group_.protocol != protocol_version || group_.has_older_machine) schedule_upgrade();
+    group_.varies_arguments = sim_.one_in(2);
     group_.has_large_states = group_.varies_arguments && sim_.one_in(40);
     if (group_.varies_arguments) sim_.count("bootstrap: differing initial states");
     late_ = sim_.one_in(3) ? any_node() : 0;
@@ -125,7 +125,7 @@ class group_operator {
 
   void restart_with_other_arguments() {
     std::size_t const id = any_node();
-    if (group_.slots[id].disk == nullptr || !group_.logs_settings()) return;
+    if (group_.slots[id].disk == nullptr) return;
     record(id, "fault: restart with another initial state");
     group_.stop(id, static_cast<ending>(sim_.below(3)));
     group_.change_arguments(id);
@@ -188,7 +188,6 @@ class group_operator {
   }
   /// All nodes begin with the previous protocol or machine, and are upgraded before the faults end.
   void schedule_upgrade() {
-    if (group_.had_older_programs) group_.protocol = history_version - 1;
     duration const span = sim_.up_to(duration{(healed_ - sim_.now()).ns / 10 * 9});
     sim_.after(span, [this] {
       group_.protocol = protocol_version;

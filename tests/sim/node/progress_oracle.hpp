@@ -32,14 +32,13 @@ inline bool is_intact(group_facts const& facts) {
                      [](disk_record const& disk) { return disk.is_innocent(); });
 }
 
-/// An empty disk can get a used ID under protocol 8, or before the cluster has an ID. It
+/// An empty disk can get a used ID before the cluster has an ID. It
 /// keeps running, although the peers that its first disk has greeted reject it.
 inline bool rejects_for_good(node_slot const& slot, node_slot const& other) {
   if (!other.is_up()) return false;
   auto const known = adapters::noted_incarnation(slot.disk->store->opened(), {other.disk->node});
-  return known && *known != other.disk->store->incarnation() &&
-         (other.disk->joined_older_programs ||
-          (other.disk->is_stray() && other.run->service->view().cluster_id != 0));
+  return known && *known != other.disk->store->incarnation() && other.disk->is_stray() &&
+         other.run->service->view().cluster_id != 0;
 }
 
 /// False if lost disks have left the group in need of an operator.

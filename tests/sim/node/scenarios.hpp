@@ -268,21 +268,6 @@ class scripted_group : public script_base {
     group_.start(4);
     sim_.run_for(seconds(10));
   }
-  /// Upgraded nodes bootstrap again, in a protocol that the holder of the first history lacks.
-  void meet_history_of_older_program() {
-    group_.protocol = history_version - 1;
-    group_.had_older_programs = true;
-    bootstrap({1, 2, 3}, 2);
-    for (std::size_t const id : {1u, 2u}) kill(id);
-    group_.insert_empty_disk(1).replaces_wiped = true;
-    for (std::size_t const id : {1u, 3u}) {
-      group_.slots[id].protocol = protocol_version;
-      group_.start(id);
-    }
-    write(3);
-    group_.start(2);
-    await("the second history to stop", [&] { return !leads(1) && !leads(3); });
-  }
 
  private:
   void remove(std::size_t id, std::size_t leader) {
@@ -383,8 +368,6 @@ inline constexpr node_scenario node_scenarios[] = {
      run_script<scripted_group, &scripted_group::join_after_meeting_a_wiped_disk>},
     {"join of a node in the leader's options",
      run_script<scripted_group, &scripted_group::join_node_that_the_leader_expects>},
-    {"history of an older program",
-     run_script<scripted_group, &scripted_group::meet_history_of_older_program>},
     {"full disk and quota of an outsider",
      run_script<scripted_group, &scripted_group::fill_disk_of_outsider>},
     {"reverted follower", run_script<scripted_group, &scripted_group::revert_follower>},

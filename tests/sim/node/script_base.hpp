@@ -23,7 +23,6 @@ class script_base {
   script_base(node_sim::world& in, node_sim::service_kind const& kind, std::uint32_t protocol)
       : sim_(in), group_(in, hosts_, net_, kind, 1) {
     group_.protocol = protocol;
-    group_.had_older_programs = protocol != protocol_version;
     for (std::size_t i = 0; i < node_sim::max_hosts; ++i) hosts_.emplace_back(sim_, net_);
   }
 

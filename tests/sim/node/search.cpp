@@ -64,7 +64,6 @@ constexpr mutant_with_symptom history_mutants[] = {
     {"full_snapshot_waits_for_the_core", "progress"},
     {"late_parts_miss_the_era", ""},
     {"short_calls_reach_the_log", "nobody sent"},
-    {"older_nodes_get_whole_calls", ""},
     {"era_keeps_sessions", "both the lost history and the new era"}};
 
 /// These must fail a script.
@@ -91,8 +90,6 @@ constexpr char const* script_mutants[] = {"reused_ids_lead_early",
                                           "stale_links_keep_disks",
                                           "lagging_peers_fence_reused_ids",
                                           "joiners_elect_obsolete_nodes",
-                                          "older_joiners_lead_early",
-                                          "older_joiners_elect_obsolete_nodes",
                                           "loading_node_leads",
                                           "load_forgets_held_commits",
                                           "former_members_block_writes",
@@ -194,8 +191,6 @@ test::seeds::coverage_goals goals() {
       {"change: upgrade", "change: upgrade of the machine",
        "fault: restart with another initial state", "fault: restore", "fault: interrupted backup",
        "fault: interrupted restore", "fault: interrupted recovery"});
-  // A database needs protocol 9.
-  all.impossible = {{"feature: disk machine", "change: upgrade"}};
   for (char const* machine : {"machine on bytes", "typed machine"})
     all.impossible.emplace(std::string{"feature: "} + machine, "change: upgrade of the machine");
   return all;
@@ -231,7 +226,7 @@ bool fails(test::node_scenario const& script, script_set const& set) {
   for (current_seed = 0; current_seed < set.seeds; ++current_seed) {
     world scripted{current_seed, {}};
     std::uint32_t const version =
-        current_seed < set.seeds / 2 ? protocol_version : history_version - 1;
+        current_seed < set.seeds / 2 ? protocol_version : oldest_protocol_version;
     current_kind = &test::service_kinds[set.first_kind + current_seed % 3];
     script.run(scripted, *current_kind, version);
     if (!scripted.is_over()) continue;

@@ -23,9 +23,8 @@ class observed final : public any_typed_machine::holder<Machine> {
   using holder = any_typed_machine::holder<Machine>;
 
  public:
-  observed(typed_machine<Machine> initial, chain_machine::observer const& on_apply,
-           bool has_schemas)
-      : holder(std::move(initial)), on_apply_(on_apply), has_schemas_(has_schemas) {}
+  observed(typed_machine<Machine> initial, chain_machine::observer const& on_apply)
+      : holder(std::move(initial)), on_apply_(on_apply) {}
 
   any_typed_machine::base* copy() const override { return new observed(*this); }
   std::size_t apply(context const& in, std::span<std::byte const> command,
@@ -39,31 +38,17 @@ class observed final : public any_typed_machine::holder<Machine> {
   result<any_typed_machine> restored(std::span<std::byte const> bytes) const override {
     auto made = this->value.restored(bytes);
     if (!made) return made.error();
-    return any_typed_machine{
-        std::make_unique<observed>(std::move(made).value(), on_apply_, has_schemas_)};
-  }
-  std::vector<machine_version> known_versions() const override {
-    std::vector<machine_version> known = holder::known_versions();
-    for (machine_version& each : known) {
-      if (!has_schemas_) detail::drop_schema(each);
-    }
-    return known;
-  }
-  std::vector<std::byte> announcement(node_id from, std::vector<node_id> nodes) const override {
-    std::vector<std::byte> const bytes = holder::announcement(from, std::move(nodes));
-    return has_schemas_ ? bytes : detail::without_schemas(bytes);
+    return any_typed_machine{std::make_unique<observed>(std::move(made).value(), on_apply_)};
   }
 
  private:
   chain_machine::observer const& on_apply_;
-  bool has_schemas_;
 };
 
 template <class Machine>
 typed_setup in_memory(service_setup const& setup, Machine initial) {
   return {any_typed_machine{std::make_unique<observed<Machine>>(
-              typed_machine<Machine>{std::move(initial)}, *setup.on_apply,
-              setup.tuning.limits.known_protocol >= schema_version)},
+              typed_machine<Machine>{std::move(initial)}, *setup.on_apply)},
           [](any_typed_machine const& machine) { return state_of(machine.value<Machine>()); },
           detail::call_table<Machine>()};
 }

@@ -91,7 +91,7 @@ struct call_adapter {
     return all_read_whole_calls ? whole : for_all_nodes(whole);
   }
   std::vector<std::byte> for_all_nodes(std::span<std::byte const> call) const {
-    if (SYNOD_MUTANT(older_nodes_get_whole_calls, all_read_whole_calls, true)) return {};
+    if (all_read_whole_calls) return {};
     if (!machine.has_agreed()) return trimmed_call(calls, call, presumed_members);
     auto const& agreed = machine.agreed(number_of_call(call) / numbers_per_list).in_force.calls;
     std::size_t const place = number_of_call(call) % numbers_per_list;

@@ -460,7 +460,6 @@ class cluster_member {
       bool const is_in_force = history::is_in_force(replica_->machine());
       bool const leads = group_.leads() && replica_->applied() >= state.term_start &&
                          !history::awaits_initial_state(replica_->machine());
-      members_.set_logs_no_members(leads && !is_in_force && version_ >= history_version);
       if (leads && is_in_force) {
         propose_here(members_.lead(changes_->logged_nodes(), state.in_force,
                                    {state.commit, state.term}, at, options_.election_timeout));

@@ -193,7 +193,7 @@ class history_guard {
         !is_unused(log_))
       return missing;
     for (peer_location const& each : options_.nodes) {
-      if (each.node == options_.self || sends_no_claim(each.node)) continue;
+      if (each.node == options_.self) continue;
       bool const is_unconfirmed = names_all_disks(history_) && !has_confirmed(each.node);
       if (!history_.disk_of(each.node) ||
           SYNOD_MUTANT(bootstrap_trusts_hearsay, is_unconfirmed, false))
@@ -211,19 +211,13 @@ class history_guard {
     auto const last = log_.wide().configuration_before({max_index});
     return last && std::all_of(last->who.members.begin(), last->who.members.end(),
                                [&](group_member const& one) {
-                                 return !one.votes() || one.node == options_.self ||
-                                        has_confirmed(one.node);
+                                 return one.node == options_.self || has_confirmed(one.node) ||
+                                        (!one.votes() && history_.disk_of(one.node));
                                });
-  }
-  bool sends_no_claim(node_id peer) const {
-    std::uint32_t const protocol = table_.protocol_of(peer);
-    return protocol != 0 && protocol < cluster_id_version;
   }
   bool names_all_disks(cluster_history const& history) const {
     return std::all_of(options_.nodes.begin(), options_.nodes.end(),
-                       [&](peer_location const& each) {
-                         return history.disk_of(each.node) || sends_no_claim(each.node);
-                       });
+                       [&](peer_location const& each) { return history.disk_of(each.node); });
   }
 
   /// A refusal names what it rejects as a decimal number.

@@ -46,7 +46,7 @@ class join_barrier {
     // Only a forced recovery puts an entry of a later term below that index.
     if (SYNOD_MUTANT(recovered_joiner_never_leads, last.ballot > joined_at_.ballot, false))
       return false;
-    return SYNOD_MUTANT(older_joiners_lead_early, last.index < joined_at_.index, false);
+    return last.index < joined_at_.index;
   }
 
   /// Whether the replica may handle this message. An empty node hears only leaders.
@@ -70,9 +70,7 @@ class join_barrier {
  private:
   /// Such a node may count this one as the previous holder of its ID, in an old configuration.
   bool is_obsolete_candidate(auto const& message) const {
-    if (SYNOD_MUTANT(older_joiners_elect_obsolete_nodes,
-                     message.type != raft::message_type::pre_vote, true))
-      return false;
+    if (message.type != raft::message_type::pre_vote) return false;
     bool const has_caught_up =
         joined_at_.index <= log_.base().index || log_.run_at(joined_at_.index);
     return !has_caught_up && is_ahead_of(message.position);

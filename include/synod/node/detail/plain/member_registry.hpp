@@ -100,7 +100,6 @@ class member_registry {
   void add_to(history_claim& claim) const {
     claim.applies_for = applies_for_;
     if (!is_empty_ && applies_for_ != application::existing) claim.applies_at = address_;
-    claim.logs_no_members = logs_no_members_;
   }
   /// Every claim on an open link, whichever history it is from.
   void note(node_id from, history_claim const& claim) {
@@ -163,10 +162,6 @@ class member_registry {
     retry_at_ = now + retry;
     return framed_table(*next);
   }
-  /// Whether this node leads a cluster in which some program may not know the table.
-  void set_logs_no_members(bool is_so) noexcept {
-    if (std::exchange(logs_no_members_, is_so) != is_so) ++changes_;
-  }
 
  private:
   struct peer_state {
@@ -220,7 +215,6 @@ class member_registry {
   bool is_supported_ = false;
   bool is_empty_ = false;
   bool takes_part_ = true;
-  bool logs_no_members_ = false;
 };
 
 }  // namespace synod::inline SYNOD_ABI::adapters::detail

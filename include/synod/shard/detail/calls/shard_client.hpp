@@ -160,6 +160,8 @@ class shard_client final : public adapters::detail::remote_client, private route
   std::optional<error> on_hello(node_id server, peer_link& link, byte_view body) {
     auto const hello = read_mesh_hello(body);
     if (!hello) return hello.error();
+    if (!adapters::is_understood(hello->peer))
+      return drop(link, {to_text(adapters::another_protocol(hello->peer))}), std::nullopt;
     if (check_hello(*hello, hello_) || hello->peer.from.node == node_id{}) return unexpected_frame;
     mesh_link::of(&link)->hello = *hello;
     catalog_.differs_from(hello->peer.from.incarnation) ? link.open() : admit(server, link);

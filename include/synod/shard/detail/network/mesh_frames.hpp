@@ -295,6 +295,8 @@ inline std::optional<adapters::peer_refusal> check_hello(mesh_hello const& their
                                                          mesh_hello const& ours) {
   using adapters::hello_refusal;
   if (!theirs.is_sharded()) return mesh_refusal("a single group", hello_refusal::another_agreement);
+  if (!adapters::is_understood(theirs.peer))
+    return mesh_refusal(adapters::to_text(adapters::another_protocol(theirs.peer)));
   if (theirs.shard.oldest > mesh_version || theirs.shard.version < ours.shard.oldest) {
     return mesh_refusal("another sharding protocol version (" +
                         std::to_string(theirs.shard.version) + " instead of " +

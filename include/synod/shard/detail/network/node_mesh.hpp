@@ -92,26 +92,6 @@ class node_mesh final : private adapters::detail::link_protocol {
     peer_link const* const link = links_.link_to(id);
     if (link != nullptr && state_of(*link).hello.history) state_of(*link).send_notice(notice);
   }
-  /// Whether all nodes are connected and know `history_version`, or a peer has seen that, or no
-  /// older program can have bootstrapped this cluster.
-  bool shows_upgrade() const {
-    shard_map const* const map = identity_.map();
-    if (map == nullptr || links_.is_stopped()) return false;
-    std::size_t upgraded = 1;
-    std::size_t initial = identity_.has_bootstrapped() ? 1 : 0;
-    bool has_older = false;
-    bool is_witnessed = false;
-    links_.for_each([&](node_id id, peer_link const& link) {
-      std::optional<history_hello> const& theirs = state_of(link).hello.history;
-      is_witnessed = is_witnessed || (theirs && theirs->is_upgraded);
-      if (theirs && map->find(id) != nullptr) ++upgraded;
-      if (theirs && theirs->has_bootstrapped) ++initial;
-      has_older = has_older || !theirs;
-    });
-    if (is_witnessed || (!has_older && 2 * initial > identity_.ledger().initial_nodes.size()))
-      return true;
-    return SYNOD_MUTANT(shards_upgrade_early, upgraded >= map->nodes.size(), true);
-  }
   /// The reason for the last failed handshake.
   std::string const& last_rejection() const noexcept { return last_rejection_; }
 

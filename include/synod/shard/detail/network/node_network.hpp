@@ -248,7 +248,7 @@ class node_network final : private mesh_events, private router_links, private se
   void check_upgrade() {
     announce_bootstrap();
     check_machines();
-    if (is_upgraded() || !mesh_.shows_upgrade()) return;
+    if (is_upgraded() || is_closed_ || identity_.map() == nullptr) return;
     identity_.set_upgraded();
     flush_records();
     host_.on_upgraded();

@@ -103,7 +103,7 @@ class node_identity {
   }
 
   bootstrap_limits const& first_limits() const noexcept { return limits_; }
-  /// Whether all nodes know `history_version`. Older ones are rejected from then on.
+  /// Whether this node belongs to a cluster, all of whose nodes know `history_version`.
   bool is_upgraded() const noexcept { return is_upgraded_; }
   /// See `history_hello`.
   bool has_bootstrapped() const { return !storage_.record("bootstrap").empty(); }
@@ -185,16 +185,12 @@ class node_identity {
           "a forced recovery has given up " + node_text(peer) + "; replace it under a new ID",
           adapters::hello_refusal::another_incarnation);
     }
-    if (SYNOD_MUTANT(mesh_admits_older_program, is_upgraded_ && !theirs.history, false)) {
-      return mesh_refusal("the cluster has been upgraded past the version of " + node_text(peer) +
-                          "; run the newer program there");
-    }
+    if (!theirs.history) return mesh_refusal("its hello is incomplete");
     cluster_settings found = theirs.shard.settings;
     bool const one_joins = found.origin == 0 || stored_.settings.origin == 0;
-    if (theirs.history && theirs.history->limits.max_sessions == 0)
-      return mesh_refusal("max_sessions: zero");
-    if (theirs.history && one_joins) found.limits = stored_.settings.limits;  // see `learn`
-    found.machine = stored_.settings.machine;  // `check_hello` has compared them
+    if (theirs.history->limits.max_sessions == 0) return mesh_refusal("max_sessions: zero");
+    if (one_joins) found.limits = stored_.settings.limits;  // see `learn`
+    found.machine = stored_.settings.machine;               // `check_hello` has compared them
     std::string const mismatch = settings_mismatch(found, stored_.settings);
     if (may_serve() && found.origin != 0 && found.origin != stored_.settings.origin)
       return mesh_refusal(mismatch, adapters::hello_refusal::another_history);
