@@ -98,7 +98,8 @@ TEST_CASE("queue: dead letters unblock their key and wait their turn when redriv
   CHECK(q.topic().messages == 1);
 }
 
-TEST_CASE("queue: a message is kept for every group", "[queue_forgets_slower_groups]") {
+TEST_CASE("queue: a message is kept for every group",
+          "[queue_forgets_slower_groups][queue_hides_the_gap]") {
   rig q;
   q.produce({"a", "b"});
   SECTION("until the slowest acknowledges it or is deleted") {
@@ -118,6 +119,8 @@ TEST_CASE("queue: a message is kept for every group", "[queue_forgets_slower_gro
     q.pass(1s);
   }
   CHECK(q.topic().bytes == 0);
+  CHECK(q.rejects(call_status::late_group, calls::receive{{1}, 99, "t", "last"}));
+  REQUIRE(q.run(calls::create_group{"t", "last"}));
   CHECK(q.take(10, "last").empty());
   CHECK(q.group("last").missed == 2);
 }
@@ -173,10 +176,50 @@ TEST_CASE("queue: producers are idempotent and fenced",
   CHECK(q.rejects(call_status::stale_producer, batch(first, {2})));
   CHECK(*q.run(batch(second.epoch, {1, 2, 3})) == offsets{2, 3, 4});
   CHECK(q.rejects(call_status::stale_producer, batch(second.epoch, {0})));
-  q.pass(168h);
+  REQUIRE(q.run(calls::delete_producer{"p"}));
   CHECK(q.rejects(call_status::stale_producer, batch(second.epoch, {4})));
   REQUIRE(q.run(calls::open_producer{"p"}));
   CHECK(q.rejects(call_status::stale_producer, batch(first, {0})));
+}
+
+TEST_CASE("queue: an idle producer keeps its sequence number", "[queue_forgets_idle_producers]") {
+  rig q;
+  std::uint64_t const epoch = q.run(calls::open_producer{"p"})->epoch;
+  auto const row = [&](std::uint64_t n) {
+    return calls::produce_in_sequence{"p", epoch, n, {{"t", "", "row"}}};
+  };
+  REQUIRE(q.run(row(0)));
+  SECTION("also if its time began under the rules of version 2") {
+    q.in.version = 2;
+    REQUIRE(q.run(row(0)));
+    q.in.version = 3;
+  }
+  SECTION("from the start") {}
+  q.pass(168h);
+  CHECK_FALSE(q.machine.next_deadline());
+  CHECK(q.rejects(call_status::stale_producer, row(0)));
+  CHECK(q.run(row(1)));
+  q.pass(168h);
+  CHECK(q.run(calls::open_producer{"p"})->next_sequence == 2);
+  CHECK(q.topic().messages == 2);
+}
+
+TEST_CASE("queue: logs of version 2 replay with late groups and expired producers") {
+  rig q;
+  q.in.version = 2;
+  REQUIRE(q.run(calls::open_producer{"p"}));
+  q.produce({"a"});
+  q.finish(q.take());
+  CHECK(q.take(1, "late").empty());
+  q.pass(168h);
+  CHECK(q.rejects(call_status::not_found, calls::delete_producer{"p"}));
+}
+
+TEST_CASE("queue: a first group is not late for messages that a policy has dropped") {
+  rig q;
+  REQUIRE(q.run(calls::configure_topic{"t", {.max_messages = 1, .drop_oldest = true}}));
+  q.produce({"a", "b"});
+  CHECK(q.take().at(0).dropped == 1);
 }
 
 TEST_CASE("queue: limits and bad input") {

@@ -113,6 +113,7 @@ struct random_call {
       case 9: return administer();
       case 10: return run(calls::release{receipts(), time});
       default:
+        if (group == "g" && request == 0) run(calls::create_group{topic, group});
         return run(calls::receive{lease, request, topic, group, 1 + random.below(3), time, coin,
                                   true, coin ? in.now.ns : 0});
     }
@@ -207,6 +208,7 @@ std::string fault(driver const& state) {
     if (auto wrong = retention_fault(topic, extras, details); !wrong.empty()) return wrong;
     for (auto const& [group_name, group] : topic.groups) {
       if (auto wrong = group_fault(topic, extras, group); !wrong.empty()) return wrong;
+      if (group_name == "h" && group.missed != 0) return "a receive has created a late group";
       for (auto const& each : group.waiters) expected[each.second] = 0;
       for (auto const& each : group.holds) {
         if (!each.second.is_delay()) ++expected[each.second.by];

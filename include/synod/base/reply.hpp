@@ -71,6 +71,7 @@ enum class call_status : std::uint8_t {
   permission_denied,
   unknown_limit,
   limit_out_of_range,
+  late_group,
 };
 
 constexpr char const* name_of(call_status status) noexcept {
@@ -158,9 +159,10 @@ constexpr char const* name_of(call_status status) noexcept {
     case call_status::sequence_gap:
       return "not done: the sequence number skips ahead, or was used for a different message";
     case call_status::stale_producer:
-      return "not done: the producer has expired or was replaced, or the retry is too old";
+      return "not done: the producer was deleted or replaced, or the retry is too old";
     case call_status::too_many_producers:
-      return "not done: too many producers; raise queues.max_producers with set_limit";
+      return "not done: too many producers; call delete_producer for unused names, or raise "
+             "queues.max_producers with set_limit";
     case call_status::aborted: return "not done: a participant rejected the transaction";
     case call_status::shard_unavailable:
       return "not done: a shard did not respond in time, or awaits a restore";
@@ -181,6 +183,10 @@ constexpr char const* name_of(call_status status) noexcept {
     case call_status::unknown_limit: return "not done: no such limit; list_limits has the names";
     case call_status::limit_out_of_range:
       return "not done: the value is outside the limit's range; list_limits has the ranges";
+    case call_status::late_group:
+      return "not done: the group does not exist, and would miss messages that other groups have "
+             "finished; to start with the remaining ones, call create_group or run `synodctl "
+             "queues create-group`";
   }
   return "?";
 }

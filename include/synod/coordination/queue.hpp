@@ -304,7 +304,8 @@ class queue {
           return coordination::producer{shared, name, at};
         });
   }
-  /// Sends nothing: the first receive creates the topic and the group if they are missing.
+  /// Sends nothing: the first receive creates the topic and the group if they are missing. It
+  /// ends as `late_group` instead if that group would miss messages.
   coordination::consumer consumer(std::string topic, std::string group,
                                   consumer_options const& options = {}) const {
     return {client_,
@@ -366,7 +367,8 @@ class queue {
     return client_->run<retry_backoff>(queue_calls::get_backoff{topic}, options,
                                        std::forward<Token>(token));
   }
-  /// From now on, the topic keeps each message until this group too has acknowledged it.
+  /// From now on, the topic keeps each message until this group too has acknowledged it. The group
+  /// starts with the stored messages, whatever it has missed.
   template <class Token = use_blocking>
   auto create_group(std::string const& topic, std::string const& group,
                     call_options const& options = {}, Token&& token = {}) const {

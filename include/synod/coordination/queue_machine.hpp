@@ -46,7 +46,7 @@ struct queue_machine {
       queue_calls::purge, queue_calls::set_backoff, queue_calls::get_backoff,
       queue_calls::describe_dead_letters>;
   static constexpr bool snapshot_by_copy = true;
-  static constexpr std::uint32_t version = 2;
+  static constexpr std::uint32_t version = 3;
   static constexpr std::size_t synod_members = 17;
   static constexpr std::size_t synod_released_members = 14;
   static constexpr std::size_t synod_released_calls = 18;
@@ -60,8 +60,9 @@ struct queue_machine {
   std::uint64_t max_result_bytes = 256 << 10;  ///< cuts a batch short, but not below one message
   std::uint64_t max_waiters = 100'000;         ///< open receives plus messages in flight
   std::uint64_t max_producers = 10'000;
-  duration producer_ttl = hours(168);  ///< since its last use
-  topic_settings defaults{};           ///< for topics that are created by their first use
+  /// After so long without use, a producer keeps only its sequence number.
+  duration producer_ttl = hours(168);
+  topic_settings defaults{};  ///< for topics that are created by their first use
 
   cow_map<std::string, synod::detail::queue_topic> topics{};
   cow_map<std::pair<std::uint64_t, std::string>, bool> deadlines{};  ///< nanoseconds, then topic

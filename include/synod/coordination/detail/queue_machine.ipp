@@ -176,8 +176,11 @@ SYNOD_LAZY_INLINE void queue_machine::expire(context const& in) {
   auto const is_due = [&](auto const& all) {
     return budget != 0 && !all.empty() && first_of(all) <= in.now.ns;
   };
-  for (; is_due(producers.deadlines); --budget)
-    producers.erase(producers.deadlines.begin()->first.second);
+  for (; is_due(producers.deadlines); --budget) {
+    std::string const name = producers.deadlines.begin()->first.second;
+    SYNOD_MUTANT(queue_forgets_idle_producers, in.version >= 3, false) ? producers.shrink(name)
+                                                                       : producers.erase(name);
+  }
   while (is_due(deadlines)) {
     std::string const name = deadlines.begin()->first.second;
     auto const with = scope_of(in, name);
@@ -293,7 +296,12 @@ SYNOD_LAZY_INLINE fallible<> queue_machine::check_receive(context const& in,
   if (!synod::detail::has_room(in, receives.open.size() + receives.held, max_waiters,
                                has_less_than))
     return call_status::too_many_waiters;
-  if (!call.create && find_group(call.topic, call.group) == nullptr) return call_status::not_found;
+  if (find_group(call.topic, call.group) != nullptr) return {};
+  if (!call.create) return call_status::not_found;
+  topic_state const* const topic = find_topic(call.topic);
+  if (SYNOD_MUTANT(queue_hides_the_gap, in.version >= 3, false) && topic != nullptr &&
+      topic->missed(offset_gaps.skipped_in(call.topic)) != 0)
+    return call_status::late_group;
   return {};
 }
 

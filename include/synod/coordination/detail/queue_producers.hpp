@@ -44,6 +44,8 @@ struct queue_producers {
   std::uint64_t last_epoch = 0;  // shared, so that an expired producer's epoch never returns
 
   SYNOD_LAZY queue_producer& keep_until(std::string const& name, instant deadline);
+  /// Drops its deadline and its recent messages.
+  SYNOD_LAZY void shrink(std::string const& name);
   SYNOD_LAZY void erase(std::string const& name);
 };
 

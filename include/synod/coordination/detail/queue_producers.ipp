@@ -48,6 +48,12 @@ SYNOD_LAZY_INLINE queue_producer& queue_producers::keep_until(std::string const&
   return one;
 }
 
+SYNOD_LAZY_INLINE void queue_producers::shrink(std::string const& name) {
+  queue_producer& one = by_name[name];
+  deadlines.erase({std::exchange(one.deadline, {}).ns, name});
+  one.recent = {};
+}
+
 SYNOD_LAZY_INLINE void queue_producers::erase(std::string const& name) {
   auto const found = by_name.find(name);
   deadlines.erase({found->second.deadline.ns, name});

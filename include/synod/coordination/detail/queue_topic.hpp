@@ -96,6 +96,8 @@ struct queue_topic {
   /// Whether this group's acknowledgement would remove the record.
   SYNOD_LAZY bool is_freed_by(queue_group const& group, std::uint64_t offset, instant now) const;
 
+  /// The messages that all groups have finished, and that are no longer stored.
+  SYNOD_LAZY std::uint64_t missed(std::uint64_t skipped) const;
   SYNOD_LAZY void add_group(std::string const& name, std::uint64_t skipped);
   SYNOD_LAZY void erase_group(context const& in, queue_scope const& with, std::string const& name);
   SYNOD_LAZY std::uint64_t append(queue_scope const& with, coordination::outgoing const& one,

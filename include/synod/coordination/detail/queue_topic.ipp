@@ -68,8 +68,12 @@ SYNOD_LAZY_INLINE bool queue_topic::is_freed_by(queue_group const& group, std::u
          (settings.min_age.count() == 0 || record(offset).produced_at + settings.min_age <= now);
 }
 
+SYNOD_LAZY_INLINE std::uint64_t queue_topic::missed(std::uint64_t skipped) const {
+  return produced - skipped - records.size() - dropped;
+}
+
 SYNOD_LAZY_INLINE void queue_topic::add_group(std::string const& name, std::uint64_t skipped) {
-  groups[name] = {unread, dropped, produced - skipped - records.size() - dropped};
+  groups[name] = {unread, dropped, missed(skipped)};
 }
 
 SYNOD_LAZY_INLINE void queue_topic::erase_group(context const& in, queue_scope const& with,
