@@ -180,7 +180,7 @@ struct register_node {
          std::uint64_t seed, synod::instant now)
         : record_node<stored, process<Wire>>(p.sync) {
       synod::caspaxos::options const o{.self = self, .who = who, .seed = seed};
-      this->process_.emplace(process<Wire>::start(o, this->disk_, net, now).value());
+      this->process_.emplace(process<Wire>::bootstrap(o, this->disk_, net, now).value());
     }
     void receive(synod::node_id from, message const& m, synod::payload, synod::instant now) {
       this->process_->receive(from, m, now);

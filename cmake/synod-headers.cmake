@@ -326,6 +326,7 @@ set(SYNOD_HEADERS
   synod/caspaxos/configuration.hpp
   synod/caspaxos/core.hpp
   synod/caspaxos/message.hpp
+  synod/caspaxos/detail/admission.hpp
   synod/caspaxos/record.hpp
   synod/caspaxos/replicated_register.hpp
   # election

@@ -60,7 +60,7 @@ int main() {
   for (std::uint64_t id = 1; id <= 3; ++id) {
     options.self = {id};
     options.seed = id;
-    nodes.push_back(node::start(options, disks[id - 1], transport{{id}}, now).value());
+    nodes.push_back(node::bootstrap(options, disks[id - 1], transport{{id}}, now).value());
   }
   // end start
 

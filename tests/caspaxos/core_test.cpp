@@ -44,7 +44,8 @@ struct node {
   explicit node(core::recovered const& held = {{1}, {}}) {
     core::options o{.self = {1}};
     for (std::uint64_t id = 1; id <= 3; ++id) o.who.add_voter({id});
-    auto started = core::start(o, held, {});
+    auto started =
+        held.record == stored{} ? core::bootstrap(o, held, {}) : core::start(o, held, {});
     REQUIRE(started);
     it = *started;
   }

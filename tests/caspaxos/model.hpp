@@ -39,12 +39,30 @@ struct change {
 using core = synod::caspaxos::core<content, change>;
 using record = synod::caspaxos::record<content>;
 
-class model : public quiet_model<model, core, crashable<memory_record<record>, record>> {
+/// The simulator asks for the stores before the model chooses the founders, so the first start of a
+/// founder bootstraps its store.
+struct founded_record : memory_record<record> {
+  membership const* founders = nullptr;
+  node_id self;
+
+  auto recover() noexcept {
+    if (record() == caspaxos::record{} && founders->find(self) != nullptr)
+      write(caspaxos::record::of({}, {0, 1, *founders}, true), {}, {});
+    return memory_record::recover();
+  }
+};
+
+class model : public quiet_model<model, core, crashable<founded_record, record>> {
  public:
   static constexpr duration election_timeout = milliseconds(100);
   static constexpr std::uint64_t goal = 100;
 
-  store found(membership const&) { return store{}; }
+  store found(membership const& who, std::size_t slot) {
+    founded_record empty;
+    empty.founders = &who_;
+    empty.self = who.members[slot].node;
+    return store{empty};
+  }
   core::options options_of(node_id self, std::uint64_t seed) const {
     return {.self = self,
             .who = who_,

@@ -60,12 +60,18 @@ struct group {
   std::optional<reply<std::int64_t>> answer;
 
   group() {
-    for (std::size_t i = 0; i < nodes.size(); ++i) start(i);
+    for (std::size_t i = 0; i < nodes.size(); ++i) i < 3 ? bootstrap(i) : start(i);
   }
-  void start(std::size_t i, std::uint64_t age = 0) {
-    caspaxos::options o{.self = {i + 1}, .seed = i, .joins = i >= 3, .age = age};
-    for (std::uint64_t id = 1; id <= 3; ++id) o.who.add_voter({id});
-    auto made = node::start(o, disks[i], wire{&net, o.self}, now);
+  static caspaxos::options options_of(std::size_t i, std::uint64_t age = 0) {
+    return {
+        .self = {i + 1}, .who = voters({{1}, {2}, {3}}), .seed = i, .joins = i >= 3, .age = age};
+  }
+  void bootstrap(std::size_t i, std::uint64_t age = 0) {
+    nodes[i].emplace(node::bootstrap(options_of(i, age), disks[i], {&net, {i + 1}}, now).value());
+    disks[i].writes = 0;
+  }
+  void start(std::size_t i) {
+    auto made = node::start(options_of(i), disks[i], wire{&net, {i + 1}}, now);
     REQUIRE(made);
     nodes[i].emplace(std::move(made).value());
   }
@@ -82,7 +88,9 @@ struct group {
   }
   void pass(duration span) {
     for (instant const end = now + span; now < end; now = now + milliseconds(5)) {
-      for (auto& one : nodes) one->poll(now);
+      for (auto& one : nodes) {
+        if (one) one->poll(now);
+      }
       deliver();
     }
   }
@@ -351,6 +359,56 @@ TEST_CASE("a register is not handed to nodes that do not answer", "[cas_hands_ov
   CHECK(*g.read(1) == 7);
 }
 
+TEST_CASE("a register is not handed over while a newcomer is absent",
+          "[cas_skips_absent_newcomers]") {
+  group g;
+  g.add(0, 7);
+  g.is_cut[3] = true;
+  CHECK(g.change_members(0, {{1}, {2}, {4}}).status() == call_status::timed_out);
+  g.is_cut[3] = false;
+  CHECK(*g.change_members(0, {{1}, {2}, {4}}) == 7);
+}
+
+TEST_CASE("a register is bootstrapped once, and restarts before its first change") {
+  group g;
+  g.start(0);
+  CHECK(group::node::bootstrap(group::options_of(0), g.disks[0], {}, g.now).error().code ==
+        errc::not_empty);
+  CHECK(group::node::bootstrap(group::options_of(3), g.disks[3], {}, g.now).error().code ==
+        errc::bad_option);
+  CHECK(*g.read(0) == 0);
+}
+
+TEST_CASE("a member that lost its store takes no part",
+          "[cas_founds_by_itself][cas_votes_without_its_store]") {
+  bool const has_joined = GENERATE(false, true);
+  bool const joins = has_joined || GENERATE(false, true);
+  bool const asks_first = GENERATE(false, true);
+  CAPTURE(has_joined, joins, asks_first);
+  std::size_t const lost = has_joined ? 3 : 1;
+  group g;
+  g.is_cut[1] = has_joined;  // it stays in the first epoch
+  if (has_joined) REQUIRE(g.change_members(0, {{1}, {3}, {4}}).done());
+  g.is_cut[2] = true;
+  g.add(0, 100);
+
+  g.nodes[lost].reset();
+  g.disks[lost] = {};
+  caspaxos::options o = group::options_of(lost);
+  o.joins = joins;
+  auto made = group::node::start(o, g.disks[lost], {&g.net, o.self}, g.now);
+  CHECK(made.has_value() == joins);
+  if (made) g.nodes[lost].emplace(std::move(made).value());
+  g.is_cut = {true};
+  if (made && asks_first) CHECK(g.read(lost).not_done());
+  CHECK(g.read(2).not_done());
+  CHECK((!made || g.nodes[lost]->stopped().code == errc::bad_recovered));
+  CHECK(g.disks[lost].record() == stored{});
+
+  g.is_cut = {};
+  CHECK(*g.change_members(2, {{1}, {3}, {5}}) == 100);
+}
+
 TEST_CASE("newcomers do not serve a register that was not handed to them", "[C10][pitfall-24]") {
   group g;
   g.add(0, 7);
@@ -407,7 +465,7 @@ TEST_CASE("a late message does not bring an erased value into the next register 
   caspaxos::options const next{.self = {1}, .who = voters({{1}}), .age = 1};
   CHECK(group::node::start(next, g.disks[0], {}, g.now).error().code == errc::bad_recovered);
   g.disks = {};
-  for (std::size_t i = 0; i < 3; ++i) g.start(i, 1);
+  for (std::size_t i = 0; i < 3; ++i) g.bootstrap(i, 1);
   g.net = late;
   g.deliver();
   CHECK(*g.read(1) == 0);

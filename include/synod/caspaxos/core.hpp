@@ -30,6 +30,7 @@
 #include "synod/base/result.hpp"
 #include "synod/base/time.hpp"
 #include "synod/caspaxos/configuration.hpp"
+#include "synod/caspaxos/detail/admission.hpp"
 #include "synod/caspaxos/message.hpp"
 #include "synod/caspaxos/record.hpp"
 #include "synod/consensus/detail/host_hooks.hpp"
@@ -65,6 +66,9 @@ struct changed {
   reply<Value> answer;
 };
 
+/// The first event of a core from `bootstrap`, which then writes its record.
+struct bootstrapped {};
+
 /// One node of a register: a `protocol`. It begins as `Value{}`. `Change` is called with the value
 /// and returns the next one; it may be called several times, and takes effect once at most. `Value`
 /// and `Change` copy and work without an exception. A step is linear in the number of nodes.
@@ -96,36 +100,25 @@ class core {
 
   /// Errors: `bad_option` (not all of `who` vote; a founder is not among them; no time-out or
   /// backoff), `bad_recovered` (no node can have written this; it is of another age; a founder
-  /// `joins`).
+  /// `joins`; the store is empty, and the node does not join).
   static result<core> start(options const& o, recovered const& r, instant) noexcept {
-    if (!o.who.all_vote())
-      return error{errc::bad_option,
-                   "caspaxos: there must be at least one node, and all must be voters"};
-    if (!o.joins && o.who.find(o.self) == nullptr) {
-      return error{errc::bad_option, "caspaxos: self is not a member"};
-    }
-    if (o.timeout.ns == 0 || o.backoff.ns == 0) {
-      return error{errc::bad_option, "caspaxos: the timeout and the backoff must be positive"};
-    }
-    if (o.joins && r.record.implies_founders()) {
-      return error{errc::bad_recovered,
-                   "caspaxos: a joining node has the record of an initial member"};
-    }
-    core made;
-    made.acceptor_ = r.record.acceptor();
-    made.config_ = r.record.config(o.who);
-    if (made.config_.epoch == 0) made.config_ = {o.age, o.joins ? 0u : 1u, o.who};
-    if (made.broken_invariant() != nullptr || !is_possible(made.config_, made.acceptor_.accepted)) {
-      return error{errc::bad_recovered, "caspaxos: no node can have written this record"};
-    }
-    if (made.config_.age != o.age) {
-      return error{errc::bad_recovered, "caspaxos: the record is of another age", made.config_.age};
-    }
-    made.options_ = o;
-    made.writes_ = write_ledger{r.life};
-    made.timeouts_ = paxos::retry_timer{o.timeout, synod::detail::seed_of_node(o.seed, o.self)};
-    made.conflicts_ = paxos::retry_timer{o.backoff, ~synod::detail::seed_of_node(o.seed, o.self)};
+    result<core> made = make(o, r);
+    bool const is_lost = SYNOD_MUTANT(cas_founds_by_itself, !o.joins && r.record == batch{}, false);
+    if (made && is_lost) return synod::detail::register_store_is_empty;
     return made;
+  }
+  /// In place of a founder's first `start`; follow it with `step(bootstrapped{})`. Errors: those of
+  /// `start`, `bad_option` (the node joins) and `not_empty`.
+  static result<core> bootstrap(options const& o, recovered const& r, instant) noexcept {
+    if (o.joins) return error{errc::bad_option, "caspaxos: a node that joins calls `start`"};
+    if (r.record != batch{})
+      return error{errc::not_empty, "caspaxos: the store already has a register; call `start`"};
+    return make(o, r);
+  }
+
+  template <effect_sink<core> Host>
+  void step(bootstrapped, instant, Host& host) noexcept {
+    if (is_running() && !writes_.full()) write(host);
   }
 
   template <effect_sink<core> Host>
@@ -219,6 +212,26 @@ class core {
   friend bool operator==(core const&, core const&) = default;
 
  private:
+  static result<core> make(options const& o, recovered const& r) noexcept {
+    if (error const bad = synod::detail::check_register_start(o, r.record); bad.code != errc::ok)
+      return bad;
+    core made;
+    made.acceptor_ = r.record.acceptor();
+    made.config_ = r.record.config(o.who);
+    if (made.config_.epoch == 0) made.config_ = {o.age, o.joins ? 0u : 1u, o.who};
+    if (made.broken_invariant() != nullptr || !is_possible(made.config_, made.acceptor_.accepted)) {
+      return error{errc::bad_recovered, "caspaxos: no node can have written this record"};
+    }
+    if (made.config_.age != o.age) {
+      return error{errc::bad_recovered, "caspaxos: the record is of another age", made.config_.age};
+    }
+    made.options_ = o;
+    made.writes_ = write_ledger{r.life};
+    made.timeouts_ = paxos::retry_timer{o.timeout, synod::detail::seed_of_node(o.seed, o.self)};
+    made.conflicts_ = paxos::retry_timer{o.backoff, ~synod::detail::seed_of_node(o.seed, o.self)};
+    return made;
+  }
+
   synod::life life() const noexcept { return writes_.latest().life; }
   bool is_running() const noexcept {
     SYNOD_EXPECTS(life() != synod::life{}, "caspaxos: a core that has not started was stepped");
@@ -275,7 +288,9 @@ class core {
     }
     if (!change_ || m.number != proposer_.number()) return;
     if (change_->members) successors_heard_.insert(change_->members->place_of(from));
-    bool const is_ready = change_->members ? successors_answer() : is_member();
+    bool const is_ready = change_->members ? synod::detail::have_successors_answered<Quorum>(
+                                                 config_.who, *change_->members, successors_heard_)
+                                           : is_member();
     if (is_ready && proposer_.may_propose()) propose(now, host);
   }
 
@@ -368,15 +383,6 @@ class core {
 
   message own_epoch() const noexcept { return {phase::epoch, {}, {}, acceptor_.accepted}; }
 
-  // An epoch that has ended cannot be taken up again: so not for nodes that are not there.
-  bool successors_answer() const noexcept {
-    std::size_t const count = change_->members->members.size();
-    if (SYNOD_MUTANT(cas_hands_over_to_the_dead, count == 0, true)) return true;
-    voter_set const heard = successors_heard_.within(count);
-    return election_quorum<Quorum>(count).is_quorum(heard) &&
-           commit_quorum<Quorum>(count).is_quorum(heard);
-  }
-
   // Its last value is chosen.
   void end_epoch(instant now, auto& host) noexcept {
     if (config_.epoch == max_epoch) {
@@ -395,6 +401,12 @@ class core {
     bool const asks = m.phase == phase::prepare || m.phase == phase::accept;
     if ((!asks && m.phase != phase::epoch) || writes_.full()) return;
     std::uint64_t const before = config_.epoch;
+    if (SYNOD_MUTANT(cas_votes_without_its_store, before == 0, false) && !m.config.is_erased) {
+      if (m.config.who.find(options_.self) != nullptr)
+        return stop(synod::detail::register_member_lost_its_store, host);
+      // Only `change_members` ends this state: a peer that lags behind does not know every member.
+      if (m.phase != phase::prepare && !(change_ && change_->members)) return;
+    }
     enter(m.config, m.proposal);
     // Each of the three writes the record: a request names a number above that of its proposal.
     if (m.phase == phase::prepare) on_prepare(from, m, host);

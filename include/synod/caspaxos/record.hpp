@@ -40,7 +40,7 @@ struct record {
   static constexpr record of(paxos::acceptor<versioned<Value>> const& state,
                              configuration const& config, bool is_implied) noexcept {
     auto const& last = state.accepted;
-    if (!is_implied || (last && last->value.successors)) {
+    if (!is_implied || state.promised == proposal_number{} || (last && last->value.successors)) {
       return {state.promised, with_epoch{last, config}};
     }
     if (!last) return {state.promised};

@@ -44,7 +44,18 @@ class replicated_register {
   /// Called once, with the value after the change, or with why there is none. It may ask again.
   using answer_function = std::function<void(reply<Value> const&)>;
 
-  /// Errors: those of the store, and of `core::start`.
+  /// Starts a founder of a new register, once, on an empty store. Never call it because `start`
+  /// has failed. Errors: those of the store, and of `core::bootstrap`.
+  static result<replicated_register> bootstrap(options const& o, Store& store, Transport net,
+                                               instant now) {
+    auto made = host::start(o, store, std::move(net), now, &core::bootstrap);
+    if (!made) return made.error();
+    replicated_register founder{std::move(made).value()};
+    founder.host_.step(bootstrapped{}, now, sink{founder});
+    if (founder.stopped().code != errc::ok) return founder.stopped();
+    return founder;
+  }
+  /// Restarts a node, or starts one that `joins`. Errors: those of the store, and of `core::start`.
   static result<replicated_register> start(options const& o, Store& store, Transport net,
                                            instant now) {
     auto made = host::start(o, store, std::move(net), now);
@@ -64,8 +75,8 @@ class replicated_register {
   }
 
   /// Makes `who`, 1 to 7 voters, the acceptors; at any node, and in four round trips. Newcomers run
-  /// with `options::joins`. Nothing changes unless a quorum of the old nodes and one of the new
-  /// ones answer. Done, with the value: the others may be switched off. `unknown`: ask again before
+  /// with `options::joins`. Nothing changes unless a quorum of each list and every newcomer
+  /// answer. Done, with the value: the others may be switched off. `unknown`: ask again before
   /// that.
   void change_members(membership const& who, answer_function told, duration timeout, instant now,
                       std::source_location by = std::source_location::current()) {
@@ -98,7 +109,8 @@ class replicated_register {
     return waiting_.empty() ? of_core : std::min(first_due_, of_core.value_or(first_due_));
   }
 
-  /// Why it has stopped; errc::ok while it runs. It stops when its store fails, or epochs end.
+  /// Why it has stopped; errc::ok while it runs. It stops when its store fails or was lost,
+  /// or when epochs end.
   error const& stopped() const& noexcept { return host_.stopped(); }
   error stopped() const&& { return host_.stopped(); }
 

@@ -51,9 +51,15 @@ class record_host {
   /// The store must outlive this object. Returns any error from the store or `Core::start`.
   static result<record_host> start(typename Core::options const& o, Store& store, Transport net,
                                    instant now) {
+    return start(o, store, std::move(net), now,
+                 [](auto const&... all) { return Core::start(all...); });
+  }
+  /// The same with `make` in place of `Core::start`.
+  static result<record_host> start(typename Core::options const& o, Store& store, Transport net,
+                                   instant now, auto const& make) {
     result<recovered_record<typename Core::batch>> const stored = store.recover();
     if (!stored) return stored.error();
-    result<Core> made = Core::start(o, *stored, now);
+    result<Core> made = make(o, *stored, now);
     if (!made) return made.error();
     return record_host{{std::move(made).value(), store, {o.self, std::move(net), {}}}};
   }
