@@ -46,7 +46,9 @@ class record_file {
     // A new file survives a power failure only once its directory is synced.
     descriptor const parent(::open(absolute(path).parent_path().c_str(), O_RDONLY | O_CLOEXEC),
                             path.c_str());
-    if (::fsync(parent.get()) != 0) throw std::runtime_error("cannot sync " + path.string());
+    unsynced_ = end;  // a process that was killed may not have synced these records
+    if (!sync() || ::fsync(parent.get()) != 0)
+      throw std::runtime_error("cannot sync " + path.string());
   }
 
   bool append(Record const& one) {

@@ -139,6 +139,40 @@ TEST_CASE("a file that is made when the power fails may have any length") {
   CHECK(made > 4);
 }
 
+TEST_CASE("a file that a killed process has left survives a power failure once it is used",
+          "[file_log_relies_on_unsynced_names]") {
+  simulated_disk whole;
+  recorded_run{whole, 3}.go(60);
+  int interrupted = 0;
+  for (std::size_t k = 0; k < whole.history.size(); ++k) {
+    if (whole.history[k].does != disk_operation::what::create) continue;
+    CAPTURE(k);
+    simulated_disk disk;
+    recorded_run killed(disk, 3);
+    if (k < killed.begins) continue;
+    disk.fails_at = k;
+    killed.go(60);
+    killed.log.reset();
+    if (disk.unsynced_names.empty()) continue;
+    ++interrupted;
+
+    simulated_disk seen;
+    seen.files = disk.files;
+    int const found = killed.deeds_in(open_log(seen), disk.completed);
+    REQUIRE(found >= 0);
+    simulated_disk next;
+    next.files = disk.files;
+    next.unsynced_names = disk.unsynced_names;
+    recorded_run restarted(next, k, &killed.images[static_cast<std::size_t>(found)]);
+    for (int deed = 0; deed < 5; ++deed, restarted.go(1)) {
+      simulated_disk after = next;
+      after.forget_unsynced_names();
+      REQUIRE(restarted.deeds_in(open_log(after), next.completed) >= 0);
+    }
+  }
+  CHECK(interrupted > 2);
+}
+
 TEST_CASE("a write that is torn at any byte is there as a whole or not at all",
           "[O-REC][file_log_never_syncs][file_log_shows_unsynced_snapshots]") {
   simulated_disk disk;

@@ -68,7 +68,8 @@ TEST_CASE("an I/O error at any step of recovery is reported, and loses nothing")
   auto const reported = fail_each_start(disk.files, [&](stepped_log const& log) {
     CHECK(difference(run.images.back(), log).empty());
   });
-  for (auto const* each : {"list", "open", "read", "settle", "size", "sync", "write"})
+  for (auto const* each :
+       {"list", "open", "read", "settle", "size", "sync", "sync directory", "write"})
     CHECK(reported.contains(each));
 }
 

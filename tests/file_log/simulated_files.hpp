@@ -9,6 +9,7 @@
 #include <limits>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -35,6 +36,8 @@ inline constexpr error injected_error{errc::write_failed, "injected I/O error", 
 
 struct simulated_disk {
   disk_content files;
+  /// Of files whose creation failed or was interrupted, until the directory is synced.
+  std::set<std::string> unsynced_names;
   std::vector<disk_operation> history;
   int completed = 0;
   std::size_t fails_at = std::numeric_limits<std::size_t>::max();  // place in the history
@@ -44,6 +47,9 @@ struct simulated_disk {
   std::string failed_operation;
   std::string failed_file;
 
+  void forget_unsynced_names() {
+    for (std::string const& name : std::exchange(unsynced_names, {})) files.erase(name);
+  }
   bool injects(char const* operation, std::string const& name) {
     if (fails_once_after-- != 0) return false;
     failed_operation = operation;
@@ -115,9 +121,19 @@ class memory_files {
     return file{*disk_, name};
   }
   result<file> create(std::string const& name, std::uint64_t bytes) const {
-    if (auto const bad = disk_->done(what::create, name, bytes); bad.code != errc::ok) return bad;
+    error const bad = disk_->done(what::create, name, bytes);
+    bool const was_interrupted = disk_->tried_after_failure == 1 && !disk_->files.contains(name);
+    if (bad.code != errc::ok && !was_interrupted) return bad;
     disk_->files[name].assign(static_cast<std::size_t>(bytes), std::byte{});
+    disk_->unsynced_names.insert(name);
+    if (bad.code != errc::ok) return bad;
+    disk_->unsynced_names.clear();
     return file{*disk_, name};
+  }
+  error sync() const {
+    if (disk_->injects("sync directory", "")) return injected_error;
+    disk_->unsynced_names.clear();
+    return {};
   }
   error remove(std::string const& name) const {
     if (auto const bad = disk_->done(what::remove, name); bad.code != errc::ok) return bad;

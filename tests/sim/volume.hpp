@@ -21,6 +21,7 @@ class simulated_volume {
   memory_files files() { return memory_files{disk_}; }
   disk_content const& content() const { return disk_.files; }
   void erase() { disk_.files.clear(); }
+  void lose_power() { disk_.forget_unsynced_names(); }
 
   void use(bool is_full, auto const& work) {
     if (is_crashing_) return work();
@@ -43,7 +44,10 @@ class simulated_volume {
     disk_.fails_at = never;
     for (disk_operation const& each : std::exchange(disk_.history, {})) after.follow(each);
     splitmix64 draw{seed};
-    if (loses_power) disk_.files = after.content(all_fates[draw.below(5)], draw);
+    if (loses_power) {
+      disk_.files = after.content(all_fates[draw.below(5)], draw);
+      lose_power();
+    }
     return disk_.tried_after_failure != 0;
   }
 

@@ -100,6 +100,7 @@ class file_disk {
       if (volume_.crash_during(operations, loses_power, sim_.bits(), [this] { step(); }))
         sim_.count("seen: unsynced writes lost");
     }
+    if (loses_power) volume_.lose_power();
     reopen();
   }
   /// Runs a tool on the log, in batches of any size.

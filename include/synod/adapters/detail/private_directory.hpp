@@ -4,12 +4,14 @@
 
 #include "synod/base/detail/supported_system.hpp"
 
+#include <dirent.h>
 #include <fcntl.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 #include <cerrno>
 #include <string>
+#include <string_view>
 
 #include "synod/adapters/detail/posix.hpp"
 #include "synod/base/abi.hpp"
@@ -44,11 +46,32 @@ inline int sync_ancestors(std::string path) {
   }
 }
 
-/// Call this before creating the store's LOCK file. Existing directories are synced too: an
-/// operator or an interrupted start may have created them a moment ago.
+/// Syncs the directory and its files, except those that this process may not read. LOCK is left
+/// alone, because closing a descriptor of it would end a POSIX lock.
+inline int sync_store_directory(std::string const& path) {
+  ::DIR* const entries = ::opendir(path.c_str());
+  if (entries == nullptr) return errno;
+  int const directory = ::dirfd(entries);
+  int failed = 0;
+  while (::dirent const* const entry = failed == 0 ? ::readdir(entries) : nullptr) {
+    struct stat found{};
+    if (::fstatat(directory, entry->d_name, &found, 0) != 0 || !S_ISREG(found.st_mode) ||
+        std::string_view{entry->d_name} == "LOCK")
+      continue;
+    int const file = ::openat(directory, entry->d_name, O_RDONLY | O_CLOEXEC);
+    if (file < 0 ? errno != EACCES && errno != ENOENT : !sync_file(file)) failed = errno;
+    if (file >= 0) ::close(file);
+  }
+  if (failed == 0 && !sync_directory(directory)) failed = errno;
+  ::closedir(entries);
+  return failed;
+}
+
+/// The name of an existing directory is synced too: an operator or an interrupted start may have
+/// created, moved or copied it a moment ago.
 inline int prepare_store_directory(std::string const& path) {
   if (int const failed = make_private_directories(path)) return failed;
-  return ::access((path + "/LOCK").c_str(), F_OK) == 0 ? 0 : sync_ancestors(path);
+  return sync_ancestors(path);
 }
 
 }  // namespace synod::inline SYNOD_ABI::adapters::detail

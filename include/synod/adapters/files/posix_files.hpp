@@ -235,6 +235,10 @@ class posix_files {
         ::renameat(at, next.c_str(), at, name.c_str()) == 0 && detail::sync_directory(at);
     return done ? error{} : system_error();
   }
+  error sync() const {
+    int const failed = detail::sync_store_directory(path());
+    return failed == 0 ? error{} : system_error(failed);
+  }
   std::string explain(error const& what) const { return text_of(what); }
   /// Free space on the volume; empty if it is unknown. Makes one system call.
   std::optional<std::uint64_t> available_bytes() const {

@@ -50,7 +50,11 @@ class disk_startup {
     if (!has_entries && held_ && found.at.index < held_->at.index) return load(*held_, found.at);
     if (!has_entries) return reject(found.at, "which the log lacks: one of them is an old copy");
     database_.migration = found.migration;
-    if (!stored.empty() && !executor_.resume(found.state, found.at)) return;
+    if (!stored.empty()) {
+      if (!executor_.resume(found.state, found.at)) return;
+      // A process that was killed may have left this checkpoint unsynced.
+      database_.attempt("sync", [this] { database_.machine().sync(); });
+    }
     executor_.describe();  // gives the machine the logged limits
     finish_entry();
     if (held_) execute_up_to(held_->at);

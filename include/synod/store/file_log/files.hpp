@@ -34,6 +34,7 @@ concept open_file =
 /// A directory of the log's own. `create(name, n)` makes a file of n zeros in place of one of that
 /// name: when it returns, zeros and name are on disk. `remove` may be undone by a crash. `open` of
 /// a file that is not there is `errc::unknown`. `explain` puts the system's words to an error.
+/// `sync` brings to disk the names and contents that an earlier process, or a copy, left unsynced.
 /// Calls of several threads at a time are allowed.
 template <class D>
 concept file_directory =
@@ -43,6 +44,7 @@ concept file_directory =
       { files.open(name) } -> std::same_as<result<typename D::file>>;
       { files.create(name, bytes) } -> std::same_as<result<typename D::file>>;
       { files.remove(name) } -> std::same_as<error>;
+      { files.sync() } -> std::same_as<error>;
       { files.explain(what) } -> std::same_as<std::string>;
     };
 

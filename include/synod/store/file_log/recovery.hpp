@@ -103,6 +103,8 @@ class recovery {
       return say(errc::corrupt, "", "holds an interrupted restore: empty it and restore again");
     }
     if (auto const bad = check_snapshot_file(); bad.code != errc::ok) return bad;
+    error const synced = SYNOD_MUTANT(file_log_relies_on_unsynced_names, files_.sync(), error{});
+    if (synced.code != errc::ok) return failed("", synced);
     return std::move(all_);
   }
 

@@ -142,6 +142,8 @@ class opening {
     }
     failed.assign(prepare_store_directory(path_), std::generic_category());
     if (failed) return say(errc::write_failed, "cannot be created", failed.message());
+    failed.assign(sync_store_directory(path_), std::generic_category());
+    if (failed) return say(errc::write_failed, "cannot be synced", failed.message());
     return {};
   }
 
