@@ -444,6 +444,7 @@ set(SYNOD_HEADERS
   synod/node/detail/proposal_filter.hpp
   synod/node/detail/plain/replica_group.hpp
   synod/node/detail/quota_pacer.hpp
+  synod/node/detail/read_barrier.hpp
   synod/node/detail/request_table.hpp
   synod/node/detail/saved_view.hpp
   synod/node/detail/snapshot_buffer.hpp

@@ -28,12 +28,22 @@ std::vector<std::byte> entry_of(auto const& command) {
 
 }  // namespace
 
-node_change plan_nodes(cluster_view const& now, std::string_view list) {
+// `service_node::nodes` follows the log only at the end of a turn.
+node_list nodes_in(std::span<std::byte const> logged, node_list const& configured) {
+  std::string_view const text{reinterpret_cast<char const*>(logged.data()), logged.size()};
+  node_list listed;
+  return parse_peers(text, listed, synod::adapters::max_service_nodes) ? configured : listed;
+}
+
+std::string read_nodes(std::string_view list, node_list& into) {
   if (list.size() > synod::machine::max_node_list_bytes)
-    return {"the list is longer than 1024 bytes"};
+    return "the list is longer than 1024 bytes";
+  return parse_peers(list, into, synod::adapters::max_service_nodes).value_or("");
+}
+
+node_change plan_nodes(cluster_view const& now, std::string_view list) {
   node_list next;
-  if (auto const wrong = parse_peers(list, next, synod::adapters::max_service_nodes))
-    return {*wrong};
+  if (std::string wrong = read_nodes(list, next); !wrong.empty()) return {std::move(wrong)};
   if (2 * next.size() < now.nodes.size()) {
     return {text_of("the list must name all nodes that are to stay. It has ", next.size(),
                     ", the cluster ", now.nodes.size(), ": remove at most half of them at a time")};

@@ -18,9 +18,14 @@ struct cluster_view {
   std::span<std::byte const> logged_list;
   std::function<bool(synod::node_id)> reaches;
 };
-/// Of a `service_node`; valid until its next turn.
+/// The list in `logged`, or else `configured`.
+synod::adapters::node_list nodes_in(std::span<std::byte const> logged,
+                                    synod::adapters::node_list const& configured);
+/// Of a `service_node`; valid until its next turn. It may be stale, unless a `read_barrier_query`
+/// has just succeeded.
 cluster_view view_of(auto const& node, std::uint64_t self) {
-  return {node.nodes(), node.state().nodes(), [&node, self](synod::node_id other) {
+  return {nodes_in(node.state().nodes(), node.nodes()), node.state().nodes(),
+          [&node, self](synod::node_id other) {
             return other.value == self || node.is_connected(other);
           }};
 }
@@ -29,6 +34,8 @@ struct node_change {
   std::string error{};
   std::vector<std::byte> entry{};  ///< for `delivery::entry_at_most_once`, if there is no error
 };
+/// Returns what is wrong with the list, if anything.
+std::string read_nodes(std::string_view list, synod::adapters::node_list& into);
 node_change plan_nodes(cluster_view const& now, std::string_view list);
 node_change plan_removal(cluster_view const& now, synod::node_id which);
 

@@ -34,10 +34,7 @@ void respond_with_members(local_member const& self, rpc& call) {
 
 void list_members(local_member& self, pb::MemberListRequest const& request, rpc_ptr const& call) {
   if (!request.linearizable()) return respond_with_members(self, *call);
-  self.linearize([&self, call](synod::call_status status) {
-    status == synod::call_status::done ? respond_with_members(self, *call)
-                                       : call->finish(status_of(status));
-  });
+  when_caught_up(self, call, [&self, call] { respond_with_members(self, *call); });
 }
 
 // Responds once the new list is committed. The leader then carries it out.
@@ -50,20 +47,23 @@ void change_members(local_member& self, synod_daemon::node_change const& change,
       return call->finish(
           {status_code::unavailable, "synod-etcd: the members have just changed; try again"});
     if (status != synod::call_status::done) return call->finish(status_of(status));
-    self.linearize([&self, call](synod::call_status) { respond_with_members(self, *call); });
+    self.catch_up([&self, call](synod::call_status) { respond_with_members(self, *call); });
   });
 }
 
 void remove_member(local_member& self, pb::MemberRemoveRequest const& request,
                    rpc_ptr const& call) {
-  auto const now = synod_daemon::view_of(self.node(), self.id());
-  if (find_node(now.nodes, {request.id()}) == nullptr) return call->finish(member_not_found);
-  change_members(self, plan_removal(now, {request.id()}), call);
+  when_caught_up(self, call, [&self, call, id = synod::node_id{request.id()}] {
+    auto const now = synod_daemon::view_of(self.node(), self.id());
+    if (find_node(now.nodes, id) == nullptr) return call->finish(member_not_found);
+    change_members(self, plan_removal(now, id), call);
+  });
 }
 
 void set_members(local_member& self, pb::SetNodesRequest const& request, rpc_ptr const& call) {
-  change_members(self, plan_nodes(synod_daemon::view_of(self.node(), self.id()), request.peers()),
-                 call);
+  when_caught_up(self, call, [&self, call, list = request.peers()] {
+    change_members(self, plan_nodes(synod_daemon::view_of(self.node(), self.id()), list), call);
+  });
 }
 
 }  // namespace

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 #include "apps/etcd/errors.hpp"
+#include "synod/node/detail/read_barrier.hpp"
 #include "synod/service.hpp"
 
 namespace synod_etcd {
@@ -193,17 +194,24 @@ void local_member::publish() {
   calls().submit(command, [this](synod::reply<void> const&) { is_publishing_ = false; });
 }
 
+void local_member::catch_up(completion then) {
+  send(synod::delivery::question, synod::adapters::detail::read_barrier_query(), std::move(then));
+}
+
 void local_member::change_nodes(std::span<std::byte const> entry, completion then) {
+  send(synod::delivery::entry_at_most_once, entry, std::move(then));
+}
+
+void local_member::send(synod::delivery how, std::span<std::byte const> bytes, completion then) {
   changes_[++last_change_] = std::move(then);
-  node().add({last_change_}, synod::delivery::entry_at_most_once, 0,
-             synod::from_chrono(clock::now() + request_timeout()), entry);
+  node().add({last_change_}, how, 0, synod::from_chrono(clock::now() + request_timeout()), bytes);
   node().wake();
 }
 
 void local_member::on_reply(synod::ticket which, call_status status,
                             std::span<std::byte const> response) noexcept {
   using synod::machine::session_status;
-  if (status == call_status::done) {
+  if (status == call_status::done && !response.empty()) {  // a barrier has no response
     auto const read = synod::machine::read_response(response);
     if (!read || read->status != session_status::ok) {
       status = read && read->status == session_status::stale ? call_status::conflict
@@ -211,6 +219,12 @@ void local_member::on_reply(synod::ticket which, call_status status,
     }
   }
   after({}, [this, which, status] { changes_.extract(which.value).mapped()(status); });
+}
+
+void when_caught_up(local_member& self, rpc_ptr const& call, std::function<void()> then) {
+  self.catch_up([call, run = std::move(then)](call_status status) {
+    status == call_status::done ? run() : call->finish(status_of(status));
+  });
 }
 
 void local_member::hand_over(std::uint64_t to) {

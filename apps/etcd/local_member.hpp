@@ -57,6 +57,9 @@ class local_member final : public member, private synod::adapters::loop_caller {
 
   /// `listener(false)` follows an election timeout without a leader, so a quick failover is hidden.
   void on_leader_presence(std::function<void(bool)> listener);
+  /// Waits until this member has applied all that is committed now. `linearize` does so only for
+  /// the store.
+  void catch_up(completion then);
   /// Proposes the entry of a `node_change`. `conflict`: the members have changed meanwhile.
   void change_nodes(std::span<std::byte const> entry, completion then);
   /// Starts a leader transfer; 0: to any voter.
@@ -83,6 +86,7 @@ class local_member final : public member, private synod::adapters::loop_caller {
   void on_end(synod::service_error const* failed) noexcept override;
 
   clock::duration request_timeout() const;
+  void send(synod::delivery how, std::span<std::byte const> bytes, completion then);
   void start_read_round();
   void run_reads();
   void observe();
@@ -114,6 +118,9 @@ class local_member final : public member, private synod::adapters::loop_caller {
   job_queue background_{process_.loop()};
   std::unique_ptr<running_service> service_;
 };
+
+/// Runs `then` once the member has caught up. Otherwise the call fails.
+void when_caught_up(local_member& self, rpc_ptr const& call, std::function<void()> then);
 
 void add_cluster(routes& to, local_member& self);
 

@@ -57,8 +57,7 @@ void report_status(local_member& self, pb::StatusRequest const&, rpc_ptr const& 
 }
 
 void list_alarms(local_member& self, pb::AlarmType type, rpc_ptr const& call) {
-  self.linearize([&self, type, call](synod::call_status status) {
-    if (status != synod::call_status::done) return call->finish(status_of(status));
+  when_caught_up(self, call, [&self, type, call] {
     pb::AlarmResponse response;
     for (auto const& each : active_alarms(self)) {
       if (type == pb::NONE || type == each.alarm()) *response.add_alarms() = each;
@@ -122,8 +121,7 @@ void defragment(local_member& self, pb::DefragmentRequest const&, rpc_ptr const&
   });
 }
 
-void move_leader(local_member& self, pb::MoveLeaderRequest const& request, rpc_ptr const& call) {
-  std::uint64_t const target = request.targetid();
+void transfer_to(local_member& self, std::uint64_t target, rpc_ptr const& call) {
   if (self.leader() != self.id()) return call->finish(errors::not_leader);
   if (target != self.id()) {
     if (!is_voter(self, target) || !self.node().is_connected({target}))
@@ -135,6 +133,13 @@ void move_leader(local_member& self, pb::MoveLeaderRequest const& request, rpc_p
     respond_with_header<pb::MoveLeaderResponse>(self, *call);
     return true;
   });
+}
+
+// A deposed leader may not know it yet.
+void move_leader(local_member& self, pb::MoveLeaderRequest const& request, rpc_ptr const& call) {
+  if (self.leader() != self.id()) return call->finish(errors::not_leader);
+  when_caught_up(self, call,
+                 [&self, call, target = request.targetid()] { transfer_to(self, target, call); });
 }
 
 void take_backup(local_member& self, pb::BackupRequest const& request, rpc_ptr const& call) {

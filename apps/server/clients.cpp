@@ -244,7 +244,7 @@ void clients::execute(connection& from, std::vector<std::string_view> const& wor
     return run_own_command(*this, from, *info, words);
   }
   request& made = from.new_request();
-  if (info->what != verb::synod || !translate_change(node_, words, made.what)) {
+  if (info->what != verb::synod || !translate_node_command(words, made.what)) {
     translate(*info, words, made.what, limits_.batch, made.protocol);
   }
   if (!made.what.error.empty()) {

@@ -12,6 +12,7 @@
 #include "apps/server/call_errors.hpp"
 #include "apps/server/clients.hpp"
 #include "apps/server/long_responses.hpp"
+#include "apps/server/node_commands.hpp"
 #include "synod/base/chrono.hpp"
 #include "synod/base/contract.hpp"
 #include "synod/base/protocol_version.hpp"
@@ -133,6 +134,8 @@ void connection::issue() {
       continue;
     }
     if (r.what.form == reply_form::page && told_ != 0) return;  // the log takes no kv_scan
+    if (r.what.form == reply_form::awaits_barrier && told_ != 0) return;
+    if (r.what.form == reply_form::passed_barrier && !proposes_change(r)) continue;
     // A question behind a command goes with it, instead of waiting for its sync. A command waits
     // for the questions before it, which may have to be asked again.
     bool const in_log = r.what.how != delivery::question || told_ != 0;
@@ -163,6 +166,16 @@ void connection::issue() {
   }
 }
 
+// Otherwise the request is done.
+bool connection::proposes_change(request& r) {
+  held_ -= r.what.bytes();
+  reply_writer writer{r.reply, r.protocol};
+  bool const proposes = run_node_command(all_.behind(), r.what, writer);
+  held_ += r.what.bytes() + r.reply.size();
+  if (!proposes) r.stands = request::state::done;
+  return proposes;
+}
+
 void connection::on_reply(std::uint64_t number, synod::call_status status,
                           std::span<std::byte const> answer) {
   if (number < first_ || number - first_ >= slots_.size()) return;  // of one that had this place
@@ -185,6 +198,12 @@ void connection::on_reply(std::uint64_t number, synod::call_status status,
     return;
   }
   if (status != synod::call_status::done) return fail(number, status);
+  if (r.what.form == reply_form::awaits_barrier) {  // the replica is busy, so `issue` continues
+    r.what.form = reply_form::passed_barrier;
+    r.stands = request::state::queued;
+    issued_ = std::min(issued_, which);
+    return;
+  }
   if (r.what.form == reply_form::watched) {
     std::string_view const line = arguments::text_of_bytes(answer);  // ":INDEX\r\n"
     transaction.on_watched(arguments::integer_in(line.substr(1, line.size() - 3)).value_or(0));

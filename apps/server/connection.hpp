@@ -152,6 +152,7 @@ class connection : public std::enable_shared_from_this<connection> {
 
   void parse();
   void issue();
+  bool proposes_change(request& r);
   void send_part(request& r, clock::time_point now);
   void on_part_sent(request& r, synod::call_status status);
   void allow_long_response(request& r, bool in_log);

@@ -37,6 +37,8 @@ enum class reply_form : std::uint8_t {
   session_opened,     ///< the id of the session
   session_done,       ///< +OK
   nodes_changed,      ///< +OK
+  awaits_barrier,     ///< none yet: `words` run once this node is up to date
+  passed_barrier,     ///< likewise, and now it is
   empty_page,         ///< cursor 0 and no keys
   // Of batches.
   encoded,      ///< the response as it is
@@ -57,6 +59,8 @@ struct translation {
   bool replies_value = false;
   reply_form form = reply_form::ok;
 
+  /// Of a SYNOD command about the nodes.
+  std::vector<std::string> words;
   /// Entries to propose before `command`, last first.
   std::vector<byte_list> parts;
   std::uint64_t batch_id = 0;  ///< 0 unless the response may be one of the `long_responses`
@@ -71,6 +75,7 @@ struct translation {
   void clear() noexcept {
     error.clear();
     command.clear();
+    words.clear();
     parts.clear();
     batch_id = 0;
     how = synod::delivery::exactly_once;

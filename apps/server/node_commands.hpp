@@ -9,10 +9,11 @@
 
 namespace synod_server {
 
-/// Translates SYNOD NODES with a list, and SYNOD REMOVE. False: it is another SYNOD command.
-bool translate_change(node const& behind, argument_list words, translation& into);
+/// Translates one of them to a read barrier, because this node's list and leader may be stale.
+/// False: it is another SYNOD command.
+bool translate_node_command(argument_list words, translation& into);
 
-/// Begins SYNOD TRANSFER. Gives the error to reply, if any.
-std::string transfer(node const& behind, argument_list words);
+/// After the barrier. Either responds, or turns `asked` into the entry to propose and returns true.
+bool run_node_command(node const& behind, translation& asked, reply_writer& reply);
 
 }  // namespace synod_server

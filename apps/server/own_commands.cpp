@@ -12,7 +12,6 @@
 
 #include "apps/server/backup_command.hpp"
 #include "apps/server/clients.hpp"
-#include "apps/server/node_commands.hpp"
 #include "apps/text/escape.hpp"
 #include "synod/quorum/print_membership.hpp"
 #include "synod/text.hpp"
@@ -452,13 +451,6 @@ void synod_command(clients& all, connection& from, word_list const& words) {
   if (same_word(words[1], "status")) {
     return from.reply([&](reply_writer& r) { r.verbatim(status_text(all)); });
   }
-  if (same_word(words[1], "nodes")) {
-    return from.reply([&](reply_writer& r) { r.bulk(text_of_peers(all.behind()->nodes())); });
-  }
-  if (same_word(words[1], "transfer")) {
-    std::string const wrong = transfer(all.behind(), words);
-    return from.reply([&](reply_writer& r) { wrong.empty() ? r.simple("OK") : r.error(wrong); });
-  }
   if (all.behind()->take_snapshot()) {
     return from.reply([](reply_writer& r) { r.simple("Snapshot begun"); });
   }
@@ -480,8 +472,7 @@ void reset(connection& from) {
 bool is_own_command(command_info const& info, std::vector<std::string_view> const& words) noexcept {
   if (info.what == verb::synod)
     return same_word(words[1], "status") || same_word(words[1], "snapshot") ||
-           same_word(words[1], "backup") || same_word(words[1], "transfer") ||
-           (same_word(words[1], "nodes") && words.size() == 2);
+           same_word(words[1], "backup");
   return info.group == "connection" || (info.group == "server" && !runs_in_machine(info, words));
 }
 

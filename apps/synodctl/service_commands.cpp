@@ -30,7 +30,11 @@ struct service_arguments {
 };
 
 synod::service_status status_of(session const& in) {
-  return need(synod::admin{in.client_options()}.status(), "status");
+  synod::service_status now = need(synod::admin{in.client_options()}.status(), "status");
+  if (now.is_stale && !now.sharded)
+    session::note("no majority responds, so this is the view of node " + std::to_string(now.node) +
+                  ", which may be stale");
+  return now;
 }
 
 std::string lost_text(std::uint64_t node) {
@@ -58,7 +62,9 @@ void show_status(session& in) {
       {"kind", now.sharded ? "sharded" : "plain"},
       {"members", std::uint64_t{now.members.size()}},
       {"members_down", static_cast<std::uint64_t>(down)},
-      {"membership", now.is_settled ? "settled" : "changing"}};
+      {"membership", now.is_stale     ? "unknown"
+                     : now.is_settled ? "settled"
+                                      : "changing"}};
   std::uint64_t lost = 0;
   if (now.sharded) {
     for (auto const& each : now.sharded->shards) lost += each.has_majority ? 0 : 1;
@@ -86,7 +92,7 @@ void show_status(session& in) {
 
 void show_members(session const& in) {
   synod::service_status const now = status_of(in);
-  if (now.sharded && !now.sharded->metadata.has_majority) session::note(now.problem);
+  if (now.sharded && now.is_stale) session::note(now.problem);
   std::vector<table::column> columns{{"id"}, {"address"}, {"role"}, {"state"}};
   if (now.sharded) columns.insert(columns.end(), {{"zone"}, {"replicas"}, {"weight"}});
   columns.push_back({"protocol"});
@@ -136,20 +142,31 @@ std::string obstacle_of(synod::service_status const& now) {
   return "";
 }
 
+/// After a change. An election may leave the status stale for a moment.
+synod::service_status confirmed_status(session const& in, synod::admin& cluster) {
+  std::optional<synod::service_status> found;
+  synod::adapters::detail::poll(in.timeout(), call_status::timed_out, [&] {
+    auto const now = cluster.status();
+    if (now && !now->is_stale) found = *now;
+    return now && now->is_stale ? std::nullopt : std::optional{now.status()};
+  });
+  if (!found)
+    throw failure{
+        "the change is recorded, but no server reports its progress; list more in --servers",
+        exit_unknown};
+  return *found;
+}
+
 void await_change(session const& in, synod::admin& cluster, service_arguments const& given) {
   for (std::string shown; !given.returns_early;
        std::this_thread::sleep_for(std::chrono::milliseconds(200))) {
-    auto const now = cluster.status();
-    if (!now || (now->sharded && !now->sharded->metadata.has_majority))
-      throw failure{
-          "the change is recorded, but no server reports its progress; list more in --servers",
-          exit_unknown};
-    if (now->is_settled) break;
-    if (std::string const why = obstacle_of(*now); !why.empty()) {
+    synod::service_status const now = confirmed_status(in, cluster);
+    if (now.is_settled) break;
+    if (std::string const why = obstacle_of(now); !why.empty()) {
       session::note("the change is recorded, but " + why);
       return in.record({{"membership", "changing"}});
     }
-    if (std::string line = progress_of(*now); line != shown) session::note(shown = std::move(line));
+    if (std::string line = progress_of(now); line != shown) session::note(shown = std::move(line));
   }
   in.record({{"membership", given.returns_early ? "changing" : "settled"}});
 }
@@ -159,6 +176,9 @@ void check_change(call_status status, std::map<call_status, std::string> reasons
       {{call_status::too_few_nodes,
         "too few running nodes would remain; see `synodctl members replace --help`"},
        {call_status::not_understood, "some node runs an older release; upgrade all nodes first"},
+       {call_status::timed_out,
+        "members: not done: timed out, because no server in --servers responds and reaches a "
+        "majority; see `synodctl status`"},
        {call_status::shard_unavailable,
         "the metadata group has no majority; see `synodctl status`"}});
   if (reasons.contains(status)) throw failure{reasons.at(status)};
@@ -219,7 +239,7 @@ void cancel_drain(session const& in, service_arguments const& given) {
        {call_status::already_exists,
         "another node has its address; see `synodctl members set --help`"}});
   // A plain service does not know which node was to replace it.
-  synod::service_status const now = need(cluster.status(), "status");
+  synod::service_status const now = confirmed_status(in, cluster);
   for (synod::member_status const& one : now.members) {
     if (now.sharded || one.id == given.node || one.role != synod::member_role::joining ||
         one.is_connected)
@@ -241,7 +261,7 @@ void transfer(session const& in, service_arguments const& given) {
   if (status == call_status::unknown)
     throw failure{"leader: the node has not taken over in time", exit_unknown};
   if (status != call_status::done) fail("leader", status);
-  in.record({{"leader", given.node != 0 ? given.node : need(cluster.status(), "status").leader}});
+  in.record({{"leader", given.node != 0 ? given.node : confirmed_status(in, cluster).leader}});
 }
 
 void show_limits(session const& in) {

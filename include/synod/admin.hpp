@@ -34,16 +34,11 @@ class admin {
       : options_(std::move(options)),
         backend_(std::make_unique<adapters::detail::plain_admin>(options_, is_sharded_)) {}
 
-  /// One node responds even without a majority.
+  /// One node responds even without a majority; the status then `is_stale`. All other operations
+  /// need a majority, also to find that there is nothing to do.
   reply<service_status> status() {
-    reply<service_status> found = backend_->status();
-    if (!is_known_ && is_sharded_.is_cancelled()) {
-      backend_ = std::make_unique<adapters::detail::sharded_admin>(options_);
-      is_known_ = true;
-      return backend_->status();
-    }
-    is_known_ = is_known_ || found.done() || found.status() == call_status::not_understood;
-    return found;
+    call_status const why = connect();
+    return why == call_status::done ? backend_->status() : why;
   }
 
   /// `entry` is like one of `peers`: "4=10.0.0.4:7379". Start that node with `joins`. Like the next
@@ -102,7 +97,11 @@ class admin {
  private:
   /// Finds out which kind the service is.
   call_status connect() {
-    call_status const found = is_known_ ? call_status::done : status().status();
+    if (is_known_) return call_status::done;
+    call_status const found = static_cast<adapters::detail::plain_admin&>(*backend_).connect();
+    bool const is_sharded = is_sharded_.is_cancelled();
+    if (is_sharded) backend_ = std::make_unique<adapters::detail::sharded_admin>(options_);
+    is_known_ = is_sharded || found == call_status::done || found == call_status::not_understood;
     return is_known_ ? call_status::done : found;
   }
   reply<void> change(std::string_view entry, std::uint64_t leaving) {

@@ -302,6 +302,13 @@ bool begins(std::string const& text, std::string_view with) {
   return text.compare(0, with.size(), with) == 0;
 }
 
+// The response to a command that first waits until the node is up to date.
+std::string after_barrier(world& in, client& me, std::string const& line) {
+  CHECK(me.ask(line).empty());
+  in.answer(synod::outcome::response);
+  return me.receive();
+}
+
 }  // namespace
 
 TEST_CASE("clients: commands that the server answers by itself", "[server]") {
@@ -329,7 +336,7 @@ TEST_CASE("clients: commands that the server answers by itself", "[server]") {
   CHECK(me.ask("SYNOD SNAPSHOT\r\n") == "+Snapshot begun\r\n");
   in.behind.snapshot = false;
   CHECK(begins(me.ask("SYNOD SNAPSHOT\r\n"), "-ERR no snapshot"));
-  CHECK(me.ask("SYNOD NODES 1=10.0.0.1:7379,2=10.0.0.2:7379\r\n").empty());
+  CHECK(after_barrier(in, me, "SYNOD NODES 1=10.0.0.1:7379,2=10.0.0.2:7379\r\n").empty());
   in.answer_ok();
   CHECK(me.receive() == "+OK\r\n");
   CHECK(me.ask("QUIT\r\n") == "+OK\r\n");
@@ -351,12 +358,13 @@ TEST_CASE("clients: nothing of a rejected transaction is executed", "[server]") 
 TEST_CASE("clients: the list of nodes is told, and does not shrink by a mistake", "[server]") {
   world in;
   client me{in};
-  CHECK(me.ask("SYNOD NODES\r\n") == "$47\r\n1=10.0.0.1:7379,2=10.0.0.2:7379,3=10.0.0.3:7379\r\n");
-  CHECK(begins(me.ask("SYNOD NODES 4=10.0.0.4:7379\r\n"),
+  CHECK(after_barrier(in, me, "SYNOD NODES\r\n") ==
+        "$47\r\n1=10.0.0.1:7379,2=10.0.0.2:7379,3=10.0.0.3:7379\r\n");
+  CHECK(begins(after_barrier(in, me, "SYNOD NODES 4=10.0.0.4:7379\r\n"),
                "-ERR the list must name all nodes that are to stay. It has 1, the cluster 3"));
-  CHECK(in.behind.taken == 0);
-  me.send("SYNOD NODES 1=10.0.0.1:7379,2=10.0.0.2:7379\r\n");
-  CHECK(in.behind.taken == 1);
+  CHECK(in.behind.waiting.empty());
+  after_barrier(in, me, "SYNOD NODES 1=10.0.0.1:7379,2=10.0.0.2:7379\r\n");
+  CHECK(in.behind.waiting.size() == 1);
 }
 
 TEST_CASE("clients: an order that cannot be followed is refused, and why", "[server][OP20]") {
@@ -364,18 +372,38 @@ TEST_CASE("clients: an order that cannot be followed is refused, and why", "[ser
   client me{in};
   CHECK(begins(me.ask("SYNOD NODES 1=10.0.0.1\r\n"), "-ERR entry 1: '1=10.0.0.1': address: no"));
   CHECK(begins(me.ask("SYNOD REMOVE\r\n"), "-ERR SYNOD REMOVE takes"));
-  CHECK(begins(me.ask("SYNOD REMOVE 9\r\n"), "-ERR node 9 is not among the nodes 1, 2, 3"));
-  CHECK(begins(me.ask("SYNOD REMOVE 2\r\n"), "-ERR there would be no quorum"));  // 3 is away
-  CHECK(in.behind.taken == 0);
+  CHECK(begins(after_barrier(in, me, "SYNOD REMOVE 9\r\n"),
+               "-ERR node 9 is not among the nodes 1, 2, 3"));
+  CHECK(begins(after_barrier(in, me, "SYNOD REMOVE 2\r\n"),
+               "-ERR there would be no quorum"));  // 3 is away
+  CHECK(in.behind.waiting.empty());
   CHECK(begins(me.ask("SYNOD TRANSFER two\r\n"), "-ERR SYNOD TRANSFER takes"));
-  CHECK(begins(me.ask("SYNOD TRANSFER 3\r\n"), "-ERR only another voter"));
-  CHECK(me.ask("SYNOD TRANSFER 2\r\n") == "+OK\r\n");
+  CHECK(begins(after_barrier(in, me, "SYNOD TRANSFER 3\r\n"), "-ERR only another voter"));
+  CHECK(after_barrier(in, me, "SYNOD TRANSFER 2\r\n") == "+OK\r\n");
   CHECK(in.behind.successor == synod::node_id{2});
   in.behind.leader = {2};
-  CHECK(me.ask("SYNOD TRANSFER 2\r\n") == "+OK\r\n");
-  CHECK(begins(me.ask("SYNOD TRANSFER 1\r\n"), "-ERR send this to the leader: node 2"));
-  me.send("SYNOD REMOVE 3\r\n");
-  CHECK(in.behind.taken == 1);
+  CHECK(after_barrier(in, me, "SYNOD TRANSFER 2\r\n") == "+OK\r\n");
+  CHECK(begins(after_barrier(in, me, "SYNOD TRANSFER 1\r\n"),
+               "-ERR send this to the leader: node 2"));
+  after_barrier(in, me, "SYNOD REMOVE 3\r\n");
+  CHECK(in.behind.waiting.size() == 1);
+}
+
+TEST_CASE("clients: a node without a majority decides nothing about the nodes", "[server]") {
+  client_limits limits = small_limits();
+  limits.request_timeout = std::chrono::milliseconds{20};
+  world in{limits};
+  in.behind.refuses = synod::refusal::not_leader;
+  client me{in};
+  for (char const* const line : {"SYNOD NODES\r\n", "SYNOD NODES 4=10.0.0.4:7379\r\n",
+                                 "SYNOD REMOVE 9\r\n", "SYNOD TRANSFER 7\r\n"}) {
+    std::string response = me.ask(line);
+    REQUIRE(synod::test::eventually([&] {
+      in.turn();
+      return !(response += me.receive()).empty();
+    }));
+    CHECK(begins(response, "-TRYAGAIN"));
+  }
 }
 
 TEST_CASE("clients: no command goes without a reply", "[server]") {

@@ -35,6 +35,9 @@ struct service_status {
   std::string degraded{};
   /// The newest `protocol_version` of each connected member, by ID. Empty from a node of 0.2.0.
   std::map<std::uint64_t, std::uint32_t> protocols{};
+  /// No majority has confirmed this status, so it is one node's view, and may be out of date.
+  /// `is_settled` is then false.
+  bool is_stale = false;
 };
 
 }  // namespace synod::inline SYNOD_ABI

@@ -21,6 +21,7 @@
 #include "synod/base/abi.hpp"
 #include "synod/machine/detail/append.hpp"
 #include "synod/machine/typed_machine.hpp"
+#include "synod/node/detail/read_barrier.hpp"
 #include "synod/node/node_list.hpp"
 #include "synod/reflect/decode.hpp"
 #include "synod/service/member_status.hpp"
@@ -68,6 +69,13 @@ inline std::vector<std::byte> with_admin_prefix(auto const& value) {
   auto const prefix = std::as_bytes(std::span{admin_prefix});
   std::vector<std::byte> bytes(prefix.begin(), prefix.end());
   machine::detail::append(bytes, value);
+  return bytes;
+}
+/// Its response shows every change that was committed before it was sent. Any other `node_status`
+/// may be stale, so nothing is decided from it.
+inline std::vector<std::byte> confirmed_status_query() {
+  std::vector<std::byte> bytes = with_admin_prefix(admin_request{read_node_status{}});
+  bytes.insert(bytes.begin(), read_barrier_query().begin(), read_barrier_query().end());
   return bytes;
 }
 inline bool has_admin_prefix(std::span<std::byte const> bytes) noexcept {

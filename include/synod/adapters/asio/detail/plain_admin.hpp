@@ -48,17 +48,30 @@ class plain_admin final : public admin_backend,
         }),
         replicated(host()),
         timeout_(options.call_timeout),
+        has_other_servers_(options.servers.find(',') != std::string::npos),
         is_sharded_(is_sharded) {}
 
+  /// Waits for any node.
+  call_status connect() const { return ask<node_status>(read_node_status{}).status(); }
+
   reply<service_status> status() override {
-    auto const now = ask<node_status>(read_node_status{});
+    auto now = ask<node_status>(read_node_status{});
     if (!now) return now.status();
-    bool const is_settled = std::ranges::none_of(now->members, [](member_status const& each) {
-      return each.role == member_role::joining || each.role == member_role::leaving;
-    });
+    bool is_stale = true;
+    if (now->unready.empty() || has_other_servers_) {
+      auto confirmed = confirmed_status(std::min(timeout_, confirmation_timeout));
+      is_stale = !confirmed;
+      if (confirmed) now = std::move(confirmed);
+    }
+    bool const is_settled =
+        !is_stale && std::ranges::none_of(now->members, [](member_status const& each) {
+          return each.role == member_role::joining || each.role == member_role::leaving;
+        });
     service_status all{now->members,     is_settled,      now->unready, {},
                        now->id,          now->leader,     now->term,    now->applied,
                        now->state_bytes, now->quota_bytes};
+    all.is_stale = is_stale;
+    if (is_stale && all.problem.empty()) all.problem = "no majority responds";
     // A node of 0.2.0 reports neither protocols nor shortages.
     bool const seems_full =
         now->protocols.empty() && now->quota_bytes != 0 && now->state_bytes >= now->quota_bytes;
@@ -98,7 +111,7 @@ class plain_admin final : public admin_backend,
 
   reply<void> transfer_leadership(std::uint64_t to, std::optional<std::uint32_t> shard) override {
     if (shard) return call_status::not_supported;
-    auto const before = ask<node_status>(read_node_status{});
+    auto const before = confirmed_status();
     if (!before) return before.status();
     auto const can_lead = [&](member_status const& each) {
       return each.role == member_role::voter &&
@@ -110,7 +123,7 @@ class plain_admin final : public admin_backend,
     };
     std::uint64_t asked = 0;
     return poll(timeout_, call_status::unknown, [&]() -> std::optional<call_status> {
-      auto const now = ask<node_status>(read_node_status{});
+      auto const now = confirmed_status();
       if (!now) return std::nullopt;
       if (has_moved(*now)) return call_status::done;
       // The leader takes no commands during an attempt, so the attempts are far apart.
@@ -134,10 +147,20 @@ class plain_admin final : public admin_backend,
   }
 
  private:
+  /// Long enough for the client to leave one node that is cut off.
+  static constexpr duration confirmation_timeout = seconds(4);
+
+  reply<node_status> confirmed_status(std::optional<duration> timeout = {}) const {
+    return send_query<node_status>(confirmed_status_query(), timeout.value_or(timeout_));
+  }
   template <class Response>
   reply<Response> ask(admin_request const& request) const {
+    return send_query<Response>(with_admin_prefix(request), timeout_);
+  }
+  template <class Response>
+  reply<Response> send_query(std::vector<std::byte> const& query, duration timeout) const {
     auto const bytes = synod::detail::channel<byte_machine>{*this}.run(
-        byte_question{with_admin_prefix(request)}, {.cancel = is_sharded_}, use_blocking{});
+        byte_question{query}, {.timeout = timeout, .cancel = is_sharded_}, use_blocking{});
     if (!bytes) return bytes.status();
     if (auto response = read_admin_message<Response>(*bytes)) return *std::move(response);
     if (has_admin_prefix(*bytes)) {  // zeros stand for the members that an older node lacks
@@ -149,24 +172,24 @@ class plain_admin final : public admin_backend,
     return why >= call_status::lease_expired ? why : call_status::not_understood;
   }
 
+  /// After an attempt whose outcome is unknown, the next list shows whether it took effect.
   call_status change_list(bool only_removes, auto const& plan_list) {
-    call_status outcome = call_status::timed_out;
+    bool is_in_doubt = false;
     call_status const last =
         poll(timeout_, call_status::timed_out, [&]() -> std::optional<call_status> {
-          auto const now = ask<node_status>(read_node_status{});
+          auto const now = confirmed_status();
           if (!now) return now.status();
           std::string next;
           call_status const valid = plan_list(*now, next);
           if (valid != call_status::done || next.empty()) return valid;
-          if (outcome == call_status::done) return std::nullopt;  // this node has yet to apply it
           call_status const sent = amend_list(next, now->logged_list);
-          if (sent == call_status::done || sent == call_status::unknown) outcome = sent;
-          if (outcome == sent || sent == call_status::conflict) return std::nullopt;
+          is_in_doubt = is_in_doubt || sent == call_status::unknown;
+          if (sent == call_status::unknown || sent == call_status::conflict) return std::nullopt;
           return sent;
         });
-    if (outcome == call_status::timed_out) return last;
+    if (!is_in_doubt) return last;
     bool const is_gone = last == call_status::not_found && only_removes;
-    return last == call_status::done || is_gone ? call_status::done : outcome;
+    return last == call_status::done || is_gone ? call_status::done : call_status::unknown;
   }
 
   /// `next` stays empty if the list already is as wanted.
@@ -259,6 +282,7 @@ class plain_admin final : public admin_backend,
   }
 
   duration timeout_;
+  bool has_other_servers_;
   cancellation is_sharded_;
 };
 

@@ -44,6 +44,7 @@ class sharded_admin final : public admin_backend, private host_runner, private s
     auto const now = placement(seen);
     if (!now) return now.status();
     service_status all{{}, now->is_balanced, now->obstacle, *now};
+    all.is_stale = !now->metadata.has_majority;
     for (shard_node_status const& each : now->nodes) {
       member_role role =
           each.replicas == 0 && !now->is_balanced ? member_role::joining : member_role::voter;
@@ -80,11 +81,17 @@ class sharded_admin final : public admin_backend, private host_runner, private s
     if (!shard || to == 0) return call_status::not_supported;
     auto const recorded = record(sharding::metadata::prefer_leader{*shard, {to}});
     if (!recorded) return recorded;
-    return poll(
-        router().default_timeout(), call_status::unknown, [&]() -> std::optional<call_status> {
-          auto const now = ask_leader(*shard);
-          return now && now->node.value == to ? std::optional{call_status::done} : std::nullopt;
-        });
+    auto const claims_to_lead = [&] {
+      auto const now = ask_leader(*shard);
+      return now && now->node.value == to;
+    };
+    // A deposed leader still claims to lead, but the linearizable query takes the client past it.
+    return poll(router().default_timeout(), call_status::unknown,
+                [&]() -> std::optional<call_status> {
+                  if (claims_to_lead() && review().confirm_leaders({*shard}) && claims_to_lead())
+                    return call_status::done;
+                  return std::nullopt;
+                });
   }
   reply<std::vector<limit_info>> limits() override {
     return sharding::shard_limits<>{runner_, {}, std::source_location::current()}.list();

@@ -16,6 +16,7 @@
 #include "synod/node/detail/call_adapter.hpp"
 #include "synod/node/detail/client_guard.hpp"
 #include "synod/node/detail/plain/command_admission.hpp"
+#include "synod/node/detail/read_barrier.hpp"
 #include "synod/replica/answer.hpp"
 #include "synod/service/outstanding_calls.hpp"
 
@@ -71,6 +72,7 @@ class querying_member final : public Member {
 
   /// See `replica::query_until_cancelled`.
   void query(ticket id, std::span<std::byte const> question, flow_id flow = {}) noexcept {
+    if (has_read_barrier(question)) return read_barrier(id);
     auto const adapted = for_any_leader(question);
     if (can_read(id)) local()->query_until_cancelled(id, question, this->now(), flow);
   }

@@ -8,6 +8,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <optional>
 #include <span>
 #include <string>
@@ -16,9 +17,11 @@
 #include <vector>
 
 #include "synod/base/abi.hpp"
+#include "synod/base/mutant.hpp"
 #include "synod/node/detail/call_adapter.hpp"
 #include "synod/node/detail/frame_lanes.hpp"
 #include "synod/node/detail/plain/client_table.hpp"
+#include "synod/node/detail/read_barrier.hpp"
 #include "synod/node/detail/remote_client.hpp"
 #include "synod/service/outstanding_calls.hpp"
 
@@ -83,6 +86,8 @@ class service_client final : public remote_client {
         : ask(forwarded_type::propose, id, {for_older_node(entries), entries.entries});
   }
   void query(ticket id, std::span<std::byte const> question, flow_id flow = {}) noexcept {
+    if (has_read_barrier(question))
+      return query_after_barrier(id, question.subspan(read_barrier_query().size()));
     ask(forwarded_type::query, id, {question, 0},
         node_version_ >= history_version ? flow : flow_id{});
   }
@@ -128,6 +133,19 @@ class service_client final : public remote_client {
     }
     if (send(type, id, content, flow, min_index)) return;
     calls_.on_answer(id, refused(link() != nullptr ? refusal::overloaded : refusal::not_leader));
+  }
+  void query_after_barrier(ticket id, std::span<std::byte const> question) noexcept {
+    if (SYNOD_MUTANT(admin_trusts_stale_nodes, false, true))
+      return ask(forwarded_type::query, id, {question, 0});
+    if (link() != nullptr) after_barrier_[id.value].assign(question.begin(), question.end());
+    ask(forwarded_type::read_index, id, {});
+  }
+  /// Returns whether this response ends a barrier, and the query that waited for it is sent.
+  bool continues_after_barrier(forwarded_request const& response) {
+    auto const waiting = after_barrier_.extract(response.number);
+    if (!waiting || waiting.mapped().empty() || response.outcome != outcome::response) return false;
+    ask(forwarded_type::query, {response.number}, {waiting.mapped(), 0});
+    return true;
   }
   /// An older node disconnects a client that sends an entry about limits. As a malformed
   /// keep-alive, the entry keeps its place in the proposal and gets the response `bad_command`.
@@ -185,7 +203,9 @@ class service_client final : public remote_client {
     forwarded_request const& what = in->what;
     if (what.type != forwarded_type::answer) return unexpected;
     if (what.outcome == outcome::response) set_unanswered(false);
-    if (what.number != health_check.value) {
+    if (!after_barrier_.empty() && continues_after_barrier(what)) {
+      on_activity_();
+    } else if (what.number != health_check.value) {
       if (what.reason == refusal::overloaded) answered_at_ = host_.now();  // busy, not broken
       calls_.on_answer({what.number}, {what.outcome, what.offset, in->bytes, what.reason,
                                        what.leader, synod::detail::index_in(what)});
@@ -206,6 +226,7 @@ class service_client final : public remote_client {
   void on_lost(node_id, std::optional<call_status> status) override {
     is_in_trouble_ = true;
     calls_.set_connection_rejected(status.has_value());
+    after_barrier_.clear();
     calls_.disconnected();
     current_ = {current_.value % servers() + 1};
     if (servers() > 1) links_.dial_later(current_);
@@ -217,6 +238,7 @@ class service_client final : public remote_client {
   std::function<void()> on_sharded_;
   peer_hello hello_;
   std::vector<std::byte> behind_hello_;
+  std::map<std::uint64_t, std::vector<std::byte>> after_barrier_;  // queries, by their tickets
   node_id current_;
   std::uint64_t responses_ = 0;
   std::size_t largest_request_ = 0;  // since it was last idle

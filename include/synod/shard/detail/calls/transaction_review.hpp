@@ -45,7 +45,24 @@ class transaction_review {
     return shards;
   }
 
+  /// Runs a linearizable query on each shard. A node answers the listings from its own state, which
+  /// is up to date only after that.
+  reply<void> confirm_leaders(std::vector<group_id> const& shards) const {
+    auto const all = wait<std::vector<std::uint8_t>>([&](auto const& then) {
+      auto const start = [&](std::size_t at, completion<std::uint8_t> const& done) {
+        runner_.calls().send(
+            shards[at], delivery::question, request_bytes(await_locks{}), options_,
+            [done](call_status status, byte_view) {
+              done(status == call_status::done ? reply<std::uint8_t>{std::uint8_t{0}} : status);
+            });
+      };
+      gather<std::uint8_t>(shards.size(), start, then);
+    });
+    return all.status();
+  }
+
   reply<part_table> prepared(std::vector<group_id> shards, bool only_in_doubt) const {
+    if (auto const confirmed = confirm_leaders(shards); !confirmed) return confirmed.status();
     using page = std::vector<prepared_part>;
     part_table all;
     for (std::map<group_id, transaction> last; !shards.empty();) {
