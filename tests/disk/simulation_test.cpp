@@ -69,6 +69,7 @@ TEST_CASE("a node starts after a crash between loading a snapshot and the log's 
   auto const start = [&](std::size_t at) {
     synod::service_options options{
         .id = at + 1, .peers = "1=h:1,2=h:2,3=h:3", .snapshot_entries = 5};
+    options.bootstrap = synod::bootstrap_policy::majority;
     options.open_log = [log = logs[at]](auto const&, auto&) { return synod::any_log{log}; };
     nodes[at] = std::make_unique<sim::service_process>(
         world, computers[at], options, synod::service_tuning{.keep_entries = 0},

@@ -33,6 +33,7 @@ struct site {
     chosen.election_timeout = milliseconds(200);
     chosen.snapshot_entries = 20;
     chosen.events = {};
+    chosen.bootstrap = bootstrap_policy::majority;  // tests start some nodes late
     return chosen;
   }
   std::string database(std::size_t id) const { return here / ("database" + std::to_string(id)); }

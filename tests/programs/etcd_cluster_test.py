@@ -42,9 +42,8 @@ class Cluster(EtcdTest):
         self.assertEqual(second.get("key", serializable=True), "x")
 
     def test_a_lagging_follower_waits_for_its_own_store(self) -> None:
-        # While a founder has never run, followers forward their queries to the leader.
         peers = ",".join(f"{n}=127.0.0.1:{port}" for n, port in enumerate(free_ports(5), 1))
-        options = ("--snapshot-entries", 20, "--keep-entries", 0)
+        options = ("--snapshot-entries", 20, "--keep-entries", 0, "--bootstrap", "majority")
         nodes = [self.member(*options, node=n, peers=peers) for n in (1, 2, 3, 4)]
         for node in nodes[:3]:
             node.start()

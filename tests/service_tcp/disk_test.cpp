@@ -40,7 +40,8 @@ struct three_directories {
             .call_timeout = test::hang_guard(),
             .election_timeout = milliseconds(300),
             .snapshot_entries = 200,
-            .events = {}};
+            .events = {},
+            .bootstrap = bootstrap_policy::majority};
   }
 
   test::scratch_directory here;

@@ -60,6 +60,7 @@ class changing_service {
     o.election_timeout = election_timeout;
     o.snapshot_entries = 500;
     o.events = events;
+    o.bootstrap = bootstrap_policy::majority;  // tests start some nodes late
     nodes_[id] = std::make_unique<service<counter>>(o);
     return *nodes_[id];
   }

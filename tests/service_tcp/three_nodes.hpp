@@ -34,6 +34,7 @@ class three_nodes {
     o.election_timeout = election_timeout;
     o.snapshot_entries = 500;
     o.events = {};
+    o.bootstrap = bootstrap_policy::majority;  // tests start some nodes late
     o.open_log = [disk = disks_[id - 1]](log_opening const&, std::string&) {
       return any_log{disk};
     };

@@ -30,13 +30,8 @@ std::pair<service_options, service_options> founder_and_newcomer(test::three_nod
 
 TEST_CASE("the oldest protocol waits for no node, and the newest for all", "[service]") {
   test::three_nodes const net;
-  auto const with_majority = [&](std::size_t id) {
-    service_options options = net.options(id);
-    options.bootstrap = bootstrap_policy::majority;
-    return options;
-  };
-  service<first_program> one{with_majority(1)};
-  service<first_program> two{with_majority(2)};
+  service<first_program> one{net.options(1)};
+  service<first_program> two{net.options(2)};
   CHECK(one.call(add{1}).value() == 1);
   CHECK(test::eventually([&] { return two.metrics().protocol == oldest_protocol_version; }));
   CHECK(two.metrics().cluster_id == 0);

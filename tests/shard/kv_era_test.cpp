@@ -208,8 +208,6 @@ TEST_CASE("sharded limits: a partial change is unknown, and can be repeated",
 }
 
 TEST_CASE_METHOD(dispenser_rig, "sharded upgrade: waits for no absent node") {
-  for (std::size_t const id : {1U, 2U})
-    hosts[id].options.bootstrap = synod::bootstrap_policy::majority;
   start({1});
   hosts[1].disk->put_record("bootstrap", {});  // as in the directory of an older release
   start({2});

@@ -54,6 +54,7 @@ class net_rig {
                            .joins = id == 4,
                            .clients = "h:2" + std::to_string(id),
                            .events = recorder()};
+      hosts[id].options.bootstrap = bootstrap_policy::majority;  // tests start some nodes late
       wipe(id);
     }
   }

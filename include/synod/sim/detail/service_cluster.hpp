@@ -79,6 +79,7 @@ class service_cluster {
                                              oracle_);
     one.options.id = id;
     one.options.peers = "1=h:1,2=h:2,3=h:3";
+    one.options.bootstrap = bootstrap_policy::majority;  // faults begin at once, but lose no log
     one.options.election_timeout = milliseconds(300);
     one.options.snapshot_entries = 5 + sim_.below(40);
     one.options.open_log = [&one](log_opening const&, std::string&) { return any_log{one.log}; };
