@@ -451,7 +451,11 @@ set(SYNOD_HEADERS
   synod/node/detail/snapshot_streams.hpp
   synod/node/detail/snapshot_throttle.hpp
   synod/node/detail/snapshot_worker.hpp
+  synod/node/detail/plain/recovery_gate.hpp
   synod/node/detail/plain/sole_group.hpp
+  synod/node/detail/plain/stored_plan.hpp
+  synod/node/detail/plain/survivor_log.hpp
+  synod/node/detail/plain/survivor_plan.hpp
   synod/node/node_list.hpp
   synod/node/node_notes.hpp
   synod/node/node_reports.hpp
@@ -523,6 +527,8 @@ set(SYNOD_HEADERS
   synod/node/detail/plain/member_table.hpp
   synod/node/detail/node_budget.hpp
   synod/node/detail/node_edit.hpp
+  synod/node/detail/node_probe.hpp
+  synod/node/detail/recovery_file.hpp
   synod/node/detail/space_rules.hpp
   synod/node/detail/state_check.hpp
   synod/node/detail/state_check_formats.hpp
@@ -590,6 +596,7 @@ set(SYNOD_HEADERS
   synod/service/detail/outstanding/send_pacing.hpp
   synod/service/detail/outstanding/send_queues.hpp
   synod/service/detail/outstanding/slot_table.hpp
+  synod/service/detail/recovery_notes.hpp
   synod/service/detail/rejected_commands.hpp
   synod/service/detail/scheduler.hpp
   synod/service/detail/send_window.hpp
@@ -1073,6 +1080,7 @@ set(SYNOD_ASIO_HEADERS
   synod/adapters/asio/detail/loop_host.ipp
   synod/adapters/asio/detail/name_lookup.hpp
   synod/adapters/asio/detail/node_shell.hpp
+  synod/adapters/asio/detail/offline_recovery.hpp
   synod/adapters/asio/detail/peer_acceptor.hpp
   synod/adapters/asio/detail/peer_connection.hpp
   synod/adapters/asio/detail/peer_dialer.hpp
@@ -1116,6 +1124,7 @@ set(SYNOD_ASIO_HEADERS
   synod/adapters/asio/peer_hello.hpp
   synod/adapters/asio/peer_options.hpp
   synod/adapters/asio/reconfiguration.hpp
+  synod/adapters/asio/recover.hpp
   synod/adapters/asio/redial_pause.hpp
   synod/adapters/asio/replica_host.hpp
   synod/adapters/asio/report_once.hpp

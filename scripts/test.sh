@@ -138,7 +138,7 @@ test_cluster() {
   local folder=build/${programs_preset:?}
   local server=$folder/examples/synod-server
   need server rocksdb python faketime iproute2 redis redis-server redis-py curl git openssl-tool
-  build "$programs_preset" synod-server synod-server-quorums synod-log synod-judge
+  build "$programs_preset" synod-server synod-server-quorums synod-log synodctl synod-judge
   if go_program tests/cluster/go-redis build/go-redis; then
     export SYNOD_GO_REDIS=$PWD/build/go-redis
   fi

@@ -166,7 +166,7 @@ if(TEST shard)
     leader_trusts_lost_entries shared_log_keeps_erased_groups
     log_outgrows_the_disk diverged_replica_keeps_serving lost_digests_are_forgotten ready_without_majority
     recovery_needs_no_agreement recovery_applies_outdated_plans recovery_admits_old_history backup_keeps_prepared_effects
-    recovery_ignores_peers recovery_overlooks_survivors
+    recovery_overlooks_survivors
     shard_recovery_begins_no_era mesh_admits_lost_node machine_upgrades_early
     mesh_admits_older_machine shard_acts_by_own_version txn_runs_before_all_know
     version_overtakes_prepared_calls

@@ -8,6 +8,7 @@
 
 #include "apps/daemon/failure.hpp"
 #include "apps/tool/era_flags.hpp"
+#include "synod/adapters/asio/recover.hpp"
 #include "synod/adapters/detail/private_directory.hpp"
 #include "synod/adapters/files/file_log.hpp"
 #include "synod/adapters/random_bits.hpp"
@@ -98,6 +99,34 @@ void add_notes_missing_from_format_1(synod::any_log& log, std::string const& dat
 }
 #endif
 
+void leave_alone(node_options const& options, synod::service_options const& service,
+                 event_log& out) {
+  synod::any_log log = open_data_directory(options, {}).log;
+  std::string addresses = synod::detail::known_nodes(log);
+  synod::detail::merge_node_lists(addresses, service.peers);
+  if (std::string const protocol = log.note(synod::protocol_note).value_or("raft");
+      synod::keeps_term_and_vote(protocol)) {
+    auto const tls = adapters::detail::open(service.tls, true, [](std::string_view) {});
+    if (auto const wrong =
+            adapters::detail::check_that_none_runs(options.cluster, protocol, addresses, tls.get()))
+      throw failure{exit_data, options.data + ": " + wrong->what()};
+  }
+  std::string const at = to_text(options.own_address());
+  auto const wrong = synod::go_on_alone(log, synod::node_id{options.id}, at,
+                                        synod::adapters::random_bits(), options.next_era);
+  if (wrong.code != synod::errc::ok) {
+    throw failure{exit_data, text_of(options.data, ": ", to_text(wrong), " ", log.last_error())};
+  }
+  // The log of an earlier release may not know those in --peers.
+  if (adapters::write_note(log, synod::detail::former_nodes_note, addresses).code !=
+      synod::errc::ok)
+    throw failure{exit_data, options.data + ": " + log.last_error()};
+  out.info(text_of("from now on node ", options.id, " is a single-node cluster, at ", at,
+                   ". Start it without --alone and with only itself in --peers, and never start "
+                   "the others again"));
+  out.info(tool::era_report(options.next_era));
+}
+
 }  // namespace
 
 opened_log open_data_directory(node_options const& options, std::function<void()> on_progress) {
@@ -119,39 +148,26 @@ opened_log open_data_directory(node_options const& options, std::function<void()
       options, std::move(on_progress));
 }
 
-// etcd's operators restore one snapshot on every member. Here that would make separate clusters.
-void check_restored_node(node_options const& options, synod::any_log const& log, event_log& out) {
-  if (options.peers.size() == 1) return;
-  bool const was_restored = log.note(synod::wal::restoring_note).has_value();
-  if (!was_restored || adapters::members_in(log).find(',') != std::string::npos) return;
-  if (options.has_initial_cluster) {
-    throw failure{exit_command_line,
-                  "--initial-cluster lists other members, but " + options.data +
-                      " was restored as a cluster of one. Restore only one member, list only that "
-                      "one until another has joined, and start the others on empty directories "
-                      "with --initial-cluster-state existing"};
-  }
-  // Released servers start like this, and the others may be about to join.
-  out.error("--peers lists other nodes, but " + options.data +
-            " was restored as a cluster of one, and serves alone. Each restored node is a "
-            "separate cluster, so keep only one. Stop the others, empty their directories, which "
-            "loses their writes since the restore, and start them with --join");
-}
-
-void leave_alone(node_options const& options, event_log& out) {
+void recover(node_options const& options, synod::service_options service, event_log& out) {
   if (std::error_code unknown; !fs::exists(options.data + "/log", unknown)) {
     throw failure{exit_data, options.data + ": contains no log"};
   }
-  synod::any_log log = open_data_directory(options, {}).log;
-  std::string const at = to_text(options.own_address());
-  auto const wrong = synod::go_on_alone(log, synod::node_id{options.id}, at,
-                                        synod::adapters::random_bits(), options.next_era);
-  if (wrong.code != synod::errc::ok) {
-    throw failure{exit_data, text_of(options.data, ": ", to_text(wrong), " ", log.last_error())};
+  service.joins = false;
+  service.replaces = 0;
+  service.open_log = [&](synod::log_opening const&, std::string&) {
+    return open_data_directory(options, {}).log;
+  };
+  if (options.alone) return leave_alone(options, service, out);
+  if (options.cancels_recovery) {
+    synod::cancel_recovery(service);
+    out.info("the recovery plan is withdrawn");
+  } else if (!options.report_file.empty()) {
+    synod::collect_recovery_report(service, options.report_file);
+    out.info("wrote the report " + options.report_file);
+  } else {
+    synod::apply_recovery_plan(service, options.plan_file);
+    out.info("stored the plan; start the node that it names");
   }
-  out.info(text_of("from now on node ", options.id, " is a single-node cluster, at ", at,
-                   ". Start it without --alone, and never start the others again"));
-  out.info(tool::era_report(options.next_era));
 }
 
 }  // namespace synod_daemon

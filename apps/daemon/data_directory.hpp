@@ -18,11 +18,8 @@ struct opened_log {
 /// Opens the log of whichever kind is there, or founds one as `--store` says. Throws `failure`.
 opened_log open_data_directory(node_options const& options, std::function<void()> on_progress);
 
-/// Reports a restored node whose options list other nodes. Throws `failure` for etcd's options.
-void check_restored_node(node_options const& options, synod::any_log const& log, event_log& out);
-
-/// Changes the log in the data directory: from now on the cluster is this node alone. Throws
-/// `failure`.
-void leave_alone(node_options const& options, event_log& out);
+/// Carries out --alone or a --recover flag. `service` has the node's options, without a log. Throws
+/// `failure` or `synod::service_error`.
+void recover(node_options const& options, synod::service_options service, event_log& out);
 
 }  // namespace synod_daemon

@@ -32,7 +32,7 @@ void check_together(node_options const& o) {
 #endif
   if (o.data.empty()) refuse("--data: the directory name is empty");
   if (o.replaces == o.id) refuse("--replace: a node that replaces another one needs a new --id");
-  if (o.joins && !o.alone && o.peers.size() == 1)
+  if (o.joins && !o.recovers() && o.peers.size() == 1)
     refuse("--peers: a joining node must list at least one existing member");
   if (o.election_timeout_ms < 2 * o.heartbeat_ms) {
     refuse("--election-timeout-ms: must be at least twice --heartbeat-ms");
@@ -101,6 +101,27 @@ void describe_locations(CLI::App& line, node_options& o) {
       ->type_name("DIR");
 }
 
+void describe_recovery(CLI::App& line, node_options& o) {
+  auto const is_named = [](std::string const& file) { return file.empty() ? "is empty" : ""; };
+  CLI::Option* const alone = line.add_flag(
+      "--alone", o.alone,
+      "force a single-node cluster on the only survivor, and exit; may lose acknowledged writes");
+  tool::add_era_flags(line, o.next_era, alone);
+  CLI::Option* const collect =
+      line.add_option("--recover-collect", o.report_file,
+                      "as `synodctl recover collect`, also for RocksDB; then exit")
+          ->type_name("REPORT")
+          ->check(is_named)
+          ->excludes(alone);
+  CLI::Option* const apply =
+      line.add_option("--recover-apply", o.plan_file, "as `synodctl recover apply`; then exit")
+          ->type_name("PLAN")
+          ->check(is_named)
+          ->excludes(alone, collect);
+  line.add_flag("--recover-cancel", o.cancels_recovery, "as `synodctl recover cancel`; then exit")
+      ->excludes(alone, collect, apply);
+}
+
 void describe_operation(CLI::App& line, node_options& o) {
   line.add_option("--state-check-percent", o.state_check_percent,
                   "share of one core for comparing state hashes; 0 turns the comparison off")
@@ -116,10 +137,7 @@ void describe_operation(CLI::App& line, node_options& o) {
       ->check(CLI::Range(std::uint64_t{1}, std::uint64_t{65535}));
   tool::add_choice(line, "--store", o.store, "storage engine for a new log",
                    {{"files", store_kind::files}, {"rocksdb", store_kind::rocksdb}});
-  tool::add_era_flags(
-      line, o.next_era,
-      line.add_flag("--alone", o.alone,
-                    "force a single-node cluster and exit; may lose acknowledged writes"));
+  describe_recovery(line, o);
   line.add_option("--cluster", o.cluster, "cluster name; peers with another name are rejected")
       ->check([](std::string const& name) {
         bool const fits =

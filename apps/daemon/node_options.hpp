@@ -46,7 +46,9 @@ struct node_options {
   bool joins = false;
   std::uint64_t replaces = 0;
   bool alone = false;
-  bool has_initial_cluster = false;  ///< `peers` comes from etcd's flag
+  std::string report_file;  ///< --recover-collect
+  std::string plan_file;    ///< --recover-apply
+  bool cancels_recovery = false;
   synod::era_options next_era;
   std::string cluster = "synod";
   log_level least = log_level::info;
@@ -66,6 +68,10 @@ struct node_options {
   /// How this program's operators change the list of nodes; for messages.
   std::string change_nodes_advice = "send SYNOD NODES";
 
+  /// Whether the program changes or reads the directory and exits, instead of serving.
+  bool recovers() const {
+    return alone || cancels_recovery || !report_file.empty() || !plan_file.empty();
+  }
   std::uint64_t memory_bytes() const { return std::uint64_t{memory_mib} << 20; }
   /// Where this node listens for the others.
   synod::adapters::peer_address const& own_address() const;

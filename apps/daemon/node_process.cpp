@@ -96,7 +96,6 @@ synod::service_options node_process::service_options() {
   if (tls_) chosen.tls = [this](synod::encryption_opening const&, std::string&) { return tls_; };
   chosen.open_log = [this](synod::log_opening const& by, std::string&) {
     opened_log opened = open_data_directory(options_, by.on_progress);
-    check_restored_node(options_, opened.log, out_);
     figures_ = std::move(opened.figures);
     return std::move(opened.log);
   };
@@ -157,7 +156,13 @@ exit_code run_node(node_options const& options, std::function<void(node_process&
     std::_Exit(exit_internal);
   });
   try {
-    if (options.alone) return leave_alone(options, out), exit_clean;
+    if (options.recovers()) {
+      synod::service_options service = service_options_of(options);
+      if (auto const tls = open_tls(options, out))
+        service.tls = [tls](synod::encryption_opening const&, std::string&) { return tls; };
+      recover(options, std::move(service), out);
+      return exit_clean;
+    }
     node_process process{options, out};
     serve(process);
     return exit_clean;

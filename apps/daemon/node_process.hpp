@@ -61,7 +61,7 @@ class node_process {
   std::optional<synod::service_error> failed_;
 };
 
-/// Carries out --alone, or calls `serve`. Logs any failure.
+/// Carries out --alone or a --recover flag, or calls `serve`. Logs any failure.
 exit_code run_node(node_options const& options, std::function<void(node_process&)> const& serve);
 
 }  // namespace synod_daemon

@@ -133,7 +133,6 @@ std::optional<synod_daemon::exit_code> parse_options(int count, char const* cons
       });
 
   into.cluster += cluster_suffix;
-  into.has_initial_cluster = !into.setup.name.empty();
   // As in etcd, an authority for clients makes their certificates mandatory.
   into.requires_client_certificate =
       into.setup.client_tls ? !into.setup.client_tls->authorities.empty() : certificates == "true";

@@ -15,7 +15,7 @@
 #include "apps/text/escape.hpp"
 #include "apps/tool/command_line.hpp"
 #include "apps/tool/node_directory.hpp"
-#include "synod/adapters/files/data_log.hpp"
+#include "synod/adapters/asio/detail/offline_recovery.hpp"
 #include "synod/adapters/files/posix_files.hpp"
 #include "synod/adapters/random_bits.hpp"
 #include "synod/consensus/print.hpp"
@@ -52,7 +52,7 @@ struct wishes {
   std::string address;
   std::string shard;
   std::string command;
-  std::vector<std::uint32_t> lost;
+  std::string lost;
   era_options next_era;
   std::uint64_t from = 0;
   std::uint64_t most = 0;
@@ -148,27 +148,19 @@ void list(auto const& log, wishes const& wanted, std::ostream& out) {
   }
 }
 
-any_log open_log(wishes const& wanted, log_identity const& owner) {
-  std::string why;
-  any_log log = adapters::open_data(wanted.directory,
-                                    {owner.cluster, owner.node, adapters::random_bits(), {}}, why);
-  if (!log) throw bad_input{why};
-  return log;
-}
-
 void reject(wishes const& wanted) {
   if (std::error_code unknown; std::filesystem::exists(wanted.directory + "/CURRENT", unknown))
     throw bad_input{wanted.directory + ": for a log on RocksDB, call synod::reject_command"};
   std::optional<synod_log::shard_logs> shards;
   log_identity const owner = [&] {  // the directory must be closed again
     recovered held = read(wanted.directory);
-    if (synod_log::is_sharded(held.header.owner)) shards.emplace(held.log, wanted.directory);
+    if (tool::is_sharded(held.header.owner)) shards.emplace(held.log, wanted.directory);
     return held.header.owner;
   }();
   if (shards) {
     synod_log::reject_in_shard(wanted.directory, *shards, wanted.command);
   } else {
-    any_log log = open_log(wanted, owner);
+    any_log log = tool::open_plain_log(wanted.directory, owner);
     if (error const wrong = reject_command(log, wanted.command); wrong.code != errc::ok)
       throw bad_input{wanted.directory + ": " + wrong.what};
   }
@@ -180,12 +172,19 @@ void leave_alone(wishes const& wanted) {
   auto const at = adapters::parse_peer_address(wanted.address);
   if (!at) throw bad_input{"'" + wanted.address + "': " + at.error().what};
   log_identity const owner = read(wanted.directory).header.owner;
-  if (synod_log::is_sharded(owner)) {
-    return synod_log::recover_shards(wanted.directory, adapters::to_text(*at), wanted.lost,
-                                     wanted.next_era);
+  if (tool::is_sharded(owner)) {
+    throw bad_input{wanted.directory +
+                    ": the node is sharded, and cannot know by itself which survivors have newer "
+                    "data. Run `synodctl recover collect`, `plan` and `apply`"};
   }
-  if (!wanted.lost.empty()) throw bad_input{"--lost: the node is not sharded"};
-  any_log log = open_log(wanted, owner);
+  if (!wanted.lost.empty()) throw bad_input{"--lost: use `synodctl recover plan`"};
+  any_log log = tool::open_plain_log(wanted.directory, owner);
+  if (std::string const protocol = log.note(protocol_note).value_or("raft");
+      keeps_term_and_vote(protocol)) {
+    if (auto const wrong = adapters::detail::check_that_none_runs(owner.cluster, protocol,
+                                                                  detail::known_nodes(log)))
+      throw bad_input{wanted.directory + ": " + wrong->what()};
+  }
   if (error const wrong =
           go_on_alone(log, owner.node, wanted.address, adapters::random_bits(), wanted.next_era);
       wrong.code != errc::ok) {
@@ -224,8 +223,7 @@ int main(int count, char** words) {
   auto& summary = *command_line.add_subcommand("show", "summarize the log");
   auto& entries = *command_line.add_subcommand("entries", "list log entries");
   auto& alone = *command_line.add_subcommand(
-      "alone",
-      "force a single-node cluster after the loss of a majority; may lose acknowledged writes");
+      "alone", "force a single-node cluster on the only survivor; may lose acknowledged writes");
   auto& rejects =
       *command_line.add_subcommand("reject", "reject a committed command that stops every node");
   for (CLI::App* const each : {&summary, &entries, &alone, &rejects}) {
@@ -239,11 +237,8 @@ int main(int count, char** words) {
   tool::add_format(entries, wanted.how);
   alone.add_option("ADDRESS", wanted.address, "HOST:PORT on which the node listens for peers")
       ->required();
-  alone
-      .add_option("--lost", wanted.lost,
-                  "of a sharded service: the lost nodes; default: all others")
-      ->delimiter(',')
-      ->allow_extra_args(false);
+  // Hidden: a runbook for shards gets the refusal above, which names the commands to use.
+  alone.add_option("--lost", wanted.lost)->group("");
   tool::add_era_flags(alone, wanted.next_era);
   auto& again = *command_line.add_subcommand("replay", "replay a node's trace on a consensus core");
   again.add_option("FILE", wanted.trace, "trace from synod-server --trace")->required();
@@ -255,14 +250,11 @@ int main(int count, char** words) {
   return tool::run(command_line, count, words, [&] {
     if (backups.run()) return;
     if (again.parsed()) return play_trace(wanted);
-    if (std::error_code unknown;
-        std::filesystem::is_directory(wanted.directory + "/log", unknown)) {
-      wanted.directory += "/log";  // of synod-server
-    }
+    wanted.directory = tool::log_directory(wanted.directory);
     if (rejects.parsed()) return reject(wanted);
     if (alone.parsed()) return leave_alone(wanted);
     recovered held = read(wanted.directory);
-    if (synod_log::is_sharded(held.header.owner)) {
+    if (tool::is_sharded(held.header.owner)) {
       synod_log::shard_logs const logs{held.log, wanted.directory};
       if (entries.parsed()) return list(logs.log_of(wanted.shard), wanted, std::cout);
       return logs.show(held.header.owner, std::cout);

@@ -2,19 +2,17 @@
 #include "apps/synod-log/shards.hpp"
 
 #include <algorithm>
-#include <iostream>
-#include <set>
 #include <span>
 #include <string_view>
 #include <utility>
 
 #include "apps/text/escape.hpp"
 #include "apps/tool/command_line.hpp"
-#include "apps/tool/era_flags.hpp"
 #include "apps/tool/node_directory.hpp"
+#include "synod/raft/hard_state.hpp"
 #include "synod/service/detail/rejected_commands.hpp"
-#include "synod/shard/detail/node/cluster_health.hpp"
-#include "synod/shard/detail/recovery/begin_recovery.hpp"
+#include "synod/shard/detail/map/shard_map.hpp"
+#include "synod/shard/detail/node/node_records.hpp"
 #include "synod/text.hpp"
 
 namespace synod_log {
@@ -37,40 +35,7 @@ std::string members_of(synod::log_table const& log) {
   return text;
 }
 
-void print_groups(char const* label, std::vector<group_id> const& groups) {
-  if (groups.empty()) return;
-  std::cout << label << ':';
-  for (group_id const group : groups) std::cout << ' ' << name_of(group);
-  std::cout << '\n';
-}
-
-/// By this node's map. The plan goes by all survivors' logs.
-void print_outlook(node_report const& own, std::set<synod::node_id> const& lost, bool is_complete) {
-  shard_map const map = decode_map(own.map).value();
-  auto const survives = [&](synod::node_id node) { return !lost.contains(node); };
-  std::vector<group_id> here;
-  std::vector<group_id> elsewhere;
-  std::vector<group_id> gone;
-  map.for_each_group([&](group_id group) {
-    if (has_majority(map, group, survives)) return;
-    if (map.replica_on(group, own.node) != synod::node_id{}) return here.push_back(group);
-    if (std::ranges::any_of(map.nodes_of(group), survives)) return elsewhere.push_back(group);
-    if (group != metadata_group) gone.push_back(group);
-  });
-  print_groups("shards that this node now serves alone", here);
-  print_groups("shards to recover on another survivor", elsewhere);
-  print_groups("shards without any replica", gone);
-  if (is_complete) return;
-  std::cout
-      << "That is this node's estimate. It serves once all survivors have run this command and "
-         "have started; they then compare their logs. `synodctl recover` shows the plan first.\n";
-}
-
 }  // namespace
-
-bool is_sharded(synod::log_identity const& owner) {
-  return owner.cluster.ends_with(sharded_suffix);
-}
 
 shard_logs::shard_logs(synod::detail::wide_log_table& batches, std::string const& directory) {
   if (std::string why; replay_batches(batches, stored_, why).code != synod::errc::ok)
@@ -126,23 +91,6 @@ void reject_in_shard(std::string const& directory, shard_logs const& logs, std::
   if (wrong.code != synod::errc::ok) throw tool::bad_input{directory + ": " + wrong.what};
   storage->put_record(synod::detail::rejected_note, std::as_bytes(std::span{record}));
   if (storage->sync().code != synod::errc::ok) throw tool::bad_input{storage->failure_text()};
-}
-
-void recover_shards(std::string const& directory, std::string const& address,
-                    std::vector<std::uint32_t> const& named, synod::era_options const& next_era) {
-  tool::sharded_directory const opened{directory};
-  recovery_directory recovery{*opened.storage, opened.owner.cluster, opened.owner.node};
-  std::set<synod::node_id> lost;
-  for (std::uint32_t const node : named) lost.insert({node});
-  if (auto const wrong = recovery.request(address, lost, next_era))
-    throw tool::bad_input{directory + ": " + wrong->what()};
-
-  for (synod::node_id const node : lost_nodes(*opened.storage)) lost.insert(node);
-  std::cout << "lost nodes, never to be started again:";
-  for (synod::node_id const node : lost) std::cout << ' ' << node.value;
-  std::cout << '\n';
-  print_outlook(recovery.report(), lost, !recovery.state().is_pending());
-  std::cout << tool::era_report(next_era) << '\n';
 }
 
 }  // namespace synod_log

@@ -5,15 +5,11 @@
 #include <cstdint>
 #include <ostream>
 #include <string>
-#include <vector>
 
-#include "synod/service/era_options.hpp"
 #include "synod/shard/log/log_replay.hpp"
 #include "synod/store/log_identity.hpp"
 
 namespace synod_log {
-
-bool is_sharded(synod::log_identity const& owner);
 
 /// The groups in a shared log. All members throw `tool::bad_input`.
 class shard_logs {
@@ -33,9 +29,5 @@ class shard_logs {
 
 /// Throws `tool::bad_input`. `logs` were read from the directory.
 void reject_in_shard(std::string const& directory, shard_logs const& logs, std::string const& id);
-
-/// Throws `tool::bad_input`. `named` is empty for all other nodes.
-void recover_shards(std::string const& directory, std::string const& address,
-                    std::vector<std::uint32_t> const& named, synod::era_options const& next_era);
 
 }  // namespace synod_log

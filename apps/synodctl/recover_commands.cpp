@@ -1,68 +1,88 @@
 // SPDX-License-Identifier: BSL-1.0
-// The forced recovery of a sharded service. These commands work on files, and need no server.
-#include <cerrno>
+// The forced recovery of a service. These commands work on files, and need no server.
 #include <cstdint>
-#include <filesystem>
-#include <fstream>
 #include <map>
 #include <memory>
 #include <set>
 #include <span>
 #include <string>
-#include <system_error>
 #include <vector>
 #include "apps/synodctl/session.hpp"
 #include "apps/tool/command_line.hpp"
 #include "apps/tool/node_directory.hpp"
+#include "synod/adapters/asio/detail/offline_recovery.hpp"
+#include "synod/node/detail/plain/survivor_log.hpp"
 #include "synod/shard/detail/recovery/begin_recovery.hpp"
 
 namespace synodctl {
 
 namespace {
 
+namespace plain = synod::adapters::detail;
 namespace sharding = synod::detail::sharding;
+using synod::adapters::detail::read_recovery_file;
+using synod::adapters::detail::write_recovery_file;
 
 struct recover_arguments {
   std::string directory;
   std::string file;
   std::vector<std::string> reports;
-  std::vector<std::uint32_t> lost;
+  std::vector<std::uint64_t> lost;
   std::uint64_t era_floor = 0;
   bool lists_transactions = false;
+  bool is_offline = false;
 };
 
-sharding::byte_string contents_of(std::string const& path) {
-  std::error_code wrong;
-  std::uintmax_t const size = std::filesystem::file_size(path, wrong);
-  if (wrong) throw failure{path + ": " + wrong.message()};
-  if (size > sharding::max_recovery_file_bytes) throw failure{path + ": larger than 256 MiB"};
-  sharding::byte_string bytes(size);
-  if (!std::ifstream{path, std::ios::binary}.read(reinterpret_cast<char*>(bytes.data()),
-                                                  std::ssize(bytes)))
-    throw failure{path + ": " + std::generic_category().message(errno)};
-  return bytes;
-}
 template <class Record>
-Record read_record(std::string const& path) {
-  auto record = sharding::from_recovery_file<Record>(contents_of(path));
-  if (!record) throw failure{path + ": " + record.error().what};
-  return *std::move(record);
+bool holds(std::string const& path) {
+  return synod::detail::has_format_of<Record>(plain::recovery_file_bytes(path));
 }
-/// Replaces only a file of the same kind, in case the arguments were swapped.
-template <class Record>
-void write_record(std::string const& path, Record const& record) {
-  if (std::error_code unknown; std::filesystem::exists(path, unknown)) {
-    sharding::byte_string const old = contents_of(path);
-    sharding::byte_view const title = sharding::file_title<Record>();
-    if (!old.empty() && std::ranges::mismatch(title, old).in1 != title.end())
-      throw failure{path + ": exists, and is another kind of file"};
+bool is_sharded(recover_arguments const& given) {
+  return tool::is_sharded(tool::owner_of(tool::log_directory(given.directory)));
+}
+void check(recover_arguments const& given, synod::detail::maybe_error const& wrong) {
+  if (wrong) throw failure{given.directory + ": " + wrong->what()};
+}
+
+/// Locks the directory of a plain service or a server.
+struct plain_directory {
+  explicit plain_directory(std::string const& data)
+      : owner(tool::owner_of(tool::log_directory(data))) {
+    if (tool::is_sharded(owner)) throw failure{data + ": of another cluster, which is sharded"};
+    log = tool::open_plain_log(tool::log_directory(data), owner);
   }
-  sharding::byte_string const bytes = sharding::to_recovery_file(record);
-  tool::write_file(path, {reinterpret_cast<char const*>(bytes.data()), bytes.size()});
-}
+
+  synod::log_identity owner;
+  synod::any_log log;
+  plain::survivor_log survivor{log, owner.cluster, owner.node};
+};
 
 std::string node_ids(std::set<synod::node_id> const& nodes) {
   return joined(nodes, ",", [](synod::node_id each) { return std::to_string(each.value); });
+}
+
+void show_plan(session const& in, plain::survivor_plan const& plan) {
+  std::set<synod::node_id> others;
+  for (auto const& each : plan.survivors) others.insert(each.first);
+  std::string const survivors = node_ids(others);
+  others.erase(plan.keeper);
+  std::string const keeper = "node " + std::to_string(plan.keeper.value);
+  if (plan.has_majority)
+    session::note("the survivors are a majority: if they can start, they need no recovery");
+  session::note(keeper + " continues as a new cluster, and loses any writes after its entry " +
+                std::to_string(plan.last.index) + " that only lost nodes had");
+  if (!others.empty())
+    session::note(
+        "the other survivors have no further acknowledged write, and will not start again. Once " +
+        keeper + " serves, let their hosts join it with empty directories and new IDs");
+  in.record({{"plan", std::to_string(plan.id())},
+             {"survivors", survivors},
+             {"lost_nodes", node_ids(plan.lost)},
+             {"continues_on", plan.keeper.value},
+             {"last_term", plan.last.term},
+             {"last_index", plan.last.index},
+             {"retired_nodes", node_ids(others)},
+             {"era_floor", plan.era_floor}});
 }
 
 void show_plan(session const& in, sharding::recovery_plan const& plan) {
@@ -111,45 +131,95 @@ void show_plan(session const& in, sharding::recovery_plan const& plan) {
 }
 
 void collect(session const& in, recover_arguments const& given) {
+  auto const write = [&](auto const& report) {
+    write_recovery_file(given.file, report);
+    in.record({{"node", report.node.value}, {"report", given.file}});
+  };
+  if (!is_sharded(given)) {
+    plain::survivor_report report;
+    check(given, plain_directory{given.directory}.survivor.collect(report));
+    return write(report);
+  }
   tool::sharded_directory const opened{given.directory};
   auto const report =
       sharding::collect_report(*opened.storage, opened.owner.cluster, opened.owner.node);
   if (!report) throw failure{given.directory + ": " + report.error().what};
-  write_record(given.file, *report);
-  in.record({{"node", report->node.value}, {"report", given.file}});
+  write(*report);
 }
 
-void make_plan(session const& in, recover_arguments const& given) {
-  std::vector<sharding::node_report> reports;
+/// `compute(reports, lost, era_floor, plan)` returns a `maybe_error`.
+template <class Report, class Plan>
+void make_plan_with(session const& in, recover_arguments const& given, auto const& compute) {
+  std::vector<Report> reports;
   reports.reserve(given.reports.size());
-  for (std::string const& path : given.reports)
-    reports.push_back(read_record<sharding::node_report>(path));
-  auto const floor =
-      synod::detail::choose_era_floor({given.era_floor}, sharding::highest_number(reports));
+  for (std::string const& path : given.reports) reports.push_back(read_recovery_file<Report>(path));
+  auto const floor = synod::detail::choose_era_floor({given.era_floor}, highest_number(reports));
   if (!floor) throw failure{synod::detail::era_error_text(floor.error())};
-  sharding::recovery_terms terms{{}, *floor};
-  for (std::uint32_t const node : given.lost) terms.lost.insert({node});
-  sharding::recovery_plan plan;
-  if (auto const wrong = plan_recovery(reports, terms, plan)) throw failure{wrong->what()};
-  write_record(given.file, plan);
+  std::set<synod::node_id> lost;
+  for (std::uint64_t const node : given.lost) lost.insert({node});
+  Plan plan;
+  if (auto const wrong = compute(reports, lost, *floor, plan)) throw failure{wrong->what()};
+  write_recovery_file(given.file, plan);
   show_plan(in, plan);
+}
+void make_plan(session const& in, recover_arguments const& given) {
+  if (holds<plain::survivor_report>(given.reports.front())) {
+    return make_plan_with<plain::survivor_report, plain::survivor_plan>(
+        in, given, [](auto const& reports, auto const& lost, std::uint64_t floor, auto& plan) {
+          return plain::survivor_planner{}.run(reports, lost, floor, plan);
+        });
+  }
+  make_plan_with<sharding::node_report, sharding::recovery_plan>(
+      in, given, [](auto const& reports, auto const& lost, std::uint64_t floor, auto& plan) {
+        return sharding::plan_recovery(reports, {lost, floor}, plan);
+      });
+}
+
+void apply_plain_plan(session const& in, recover_arguments const& given) {
+  auto const plan = read_recovery_file<plain::survivor_plan>(given.file);
+  plain_directory opened{given.directory};
+  in.confirm("Continue with only the log of node " + std::to_string(plan.keeper.value) +
+             ", and lose what the plan shows?");
+  std::string const protocol = opened.log.note(synod::protocol_note).value_or("raft");
+  check(given, opened.survivor.apply(plan, [&](std::string const& addresses) {
+    return plain::check_that_none_runs(plan.cluster, protocol, given.is_offline ? "" : addresses);
+  }));
+  in.record({{"node", opened.owner.node.value},
+             {"plan", std::to_string(plan.id())},
+             {"continues_on", plan.keeper.value}});
+}
+
+/// As lists of nodes.
+std::string lost_addresses(sharding::recovery_plan const& plan) {
+  std::string all;
+  auto const map = sharding::decode_map(plan.map).value();
+  for (sharding::map_node const& each : map.nodes) {
+    if (plan.history.lost.contains(each.id))
+      synod::detail::merge_node_lists(all, std::to_string(each.id.value) + "=" + each.address);
+  }
+  return all;
 }
 
 void apply_plan(session const& in, recover_arguments const& given) {
-  auto const plan = read_record<sharding::recovery_plan>(given.file);
+  if (holds<plain::survivor_plan>(given.file)) return apply_plain_plan(in, given);
+  auto const plan = read_recovery_file<sharding::recovery_plan>(given.file);
   tool::sharded_directory const opened{given.directory};
   in.confirm("Continue with only the nodes " + node_ids(plan.history.survivors) +
              ", and lose what the plan shows?");
+  if (!given.is_offline) check(given, plain::check_that_none_runs({}, {}, lost_addresses(plan)));
   sharding::recovery_directory recovery{*opened.storage, opened.owner.cluster, opened.owner.node};
-  if (auto const wrong = recovery.apply(plan))
-    throw failure{given.directory + ": " + wrong->what()};
+  check(given, recovery.apply(plan));
   in.record({{"node", opened.owner.node.value},
              {"plan", std::to_string(plan.id())},
              {"survivors", node_ids(plan.history.survivors)}});
 }
 
 void show(session const& in, recover_arguments const& given) {
-  auto const plan = read_record<sharding::recovery_plan>(given.file);
+  if (holds<plain::survivor_plan>(given.file)) {
+    if (given.lists_transactions) throw failure{"--transactions: the service is not sharded"};
+    return show_plan(in, read_recovery_file<plain::survivor_plan>(given.file));
+  }
+  auto const plan = read_recovery_file<sharding::recovery_plan>(given.file);
   if (!given.lists_transactions) return show_plan(in, plan);
   table::writer out = in.rows({{"id"}, {"state"}, {"shard"}, {"key"}, {"other_shards"}});
   for (sharding::torn_transaction const& one : plan.history.torn) {
@@ -163,9 +233,14 @@ void show(session const& in, recover_arguments const& given) {
 }
 
 void cancel(session const& in, recover_arguments const& given) {
+  if (!is_sharded(given)) {
+    plain_directory opened{given.directory};
+    check(given, opened.survivor.cancel());
+    return in.record({{"node", opened.owner.node.value}});
+  }
   tool::sharded_directory const opened{given.directory};
   sharding::recovery_directory recovery{*opened.storage, opened.owner.cluster, opened.owner.node};
-  if (auto const wrong = recovery.cancel()) throw failure{given.directory + ": " + wrong->what()};
+  check(given, recovery.cancel());
   in.record({{"node", opened.owner.node.value}});
 }
 
@@ -181,10 +256,10 @@ void add_era_floor(CLI::App& command, std::uint64_t& floor) {
 void add_recover_commands(CLI::App& line, session& in) {
   auto const given = std::make_shared<recover_arguments>();
   CLI::App* const recover =
-      line.add_subcommand("recover", "force a sharded service to continue without its lost disks");
+      line.add_subcommand("recover", "force a service to continue without its lost disks");
   recover->require_subcommand(1)->footer(
-      "Stop all survivors. Collect a report on each, make one plan, apply it on each, and start "
-      "them.");
+      "Stop all survivors. Collect a report on each, make one plan, and apply it on each. Then "
+      "start them, or for a service without shards the one that the plan names.");
   auto const add = [&](char const* name, char const* help, bool has_directory, char const* file,
                        auto action) {
     CLI::App* const command = recover->add_subcommand(name, help);
@@ -208,7 +283,8 @@ void add_recover_commands(CLI::App& line, session& in) {
   add("show", "show a plan again", false, "PLAN", show)
       ->add_flag("--transactions", given->lists_transactions, "list the keys of the torn ones");
   add("cancel", "withdraw a recovery that has not begun", true, nullptr, cancel);
-  add("apply", "store the plan on one survivor", true, "PLAN", apply_plan);
+  add("apply", "store the plan on one survivor", true, "PLAN", apply_plan)
+      ->add_flag("--offline", given->is_offline, "do not check that the other nodes have stopped");
 }
 
 }  // namespace synodctl

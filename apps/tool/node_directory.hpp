@@ -13,6 +13,7 @@
 #include <vector>
 
 #include "apps/tool/files.hpp"
+#include "synod/adapters/files/data_log.hpp"
 #include "synod/adapters/files/shared_log.hpp"
 #include "synod/adapters/random_bits.hpp"
 
@@ -35,41 +36,60 @@ inline std::optional<synod::log_identity> owner_of(synod::adapters::posix_files 
   return newest ? std::optional(newest->owner) : std::nullopt;
 }
 
+/// The folder with the log: servers keep it in a subdirectory.
+inline std::string log_directory(std::string const& data) {
+  std::error_code unknown;
+  return std::filesystem::is_directory(data + "/log", unknown) ? data + "/log" : data;
+}
+
+/// Throws `bad_input`.
+inline synod::log_identity owner_of(std::string const& path) {
+  std::error_code unknown;
+  if (std::filesystem::exists(path + "/CURRENT", unknown)) {
+    throw bad_input{path +
+                    ": holds a RocksDB log. Run the server with --recover-collect, --recover-apply "
+                    "or --recover-cancel; for a service, see <synod/adapters/asio/recover.hpp>"};
+  }
+  if (!std::filesystem::exists(path + "/" + synod::wal::segment_name(0), unknown)) {
+    throw bad_input{path + ": " +
+                    (unknown ? unknown.message()
+                             : "holds no log; check the path, or name the node with --lost")};
+  }
+  std::string why;
+  auto const files = synod::adapters::posix_files::open(path, why);
+  if (!files) throw bad_input{why};
+  auto const found = owner_of(*files);
+  if (!found || found->cluster.empty()) throw bad_input{path + ": damaged, or of a newer version"};
+  return *found;
+}
+
+inline bool is_sharded(synod::log_identity const& owner) {
+  return owner.cluster.ends_with(synod::detail::sharding::sharded_suffix);
+}
+
+/// Locks the directory of a plain service. Throws `bad_input`.
+inline synod::any_log open_plain_log(std::string const& path, synod::log_identity const& owner) {
+  std::string why;
+  synod::any_log log = synod::adapters::open_data(
+      path, {owner.cluster, owner.node, synod::adapters::random_bits(), {}}, why);
+  if (!log) throw bad_input{why};
+  return log;
+}
+
 /// Locks the directory. Throws `bad_input`.
 struct sharded_directory {
   synod::log_identity owner;  ///< with the name of the cluster as in its options
   std::unique_ptr<synod::detail::sharding::group_storage> storage;
 
-  explicit sharded_directory(std::string const& path) : owner(read_owner(path)) {
+  explicit sharded_directory(std::string const& path) : owner(owner_of(log_directory(path))) {
+    if (!is_sharded(owner)) throw bad_input{path + ": of another cluster, which is not sharded"};
     std::string_view const suffix = synod::detail::sharding::sharded_suffix;
-    if (!owner.cluster.ends_with(suffix)) throw bad_input{path + not_sharded};
     owner.cluster.resize(owner.cluster.size() - suffix.size());
     std::string why;
     auto opened = synod::adapters::open_shared_log(
         path, owner, {.entropy = synod::adapters::random_bits()}, why);
     if (!opened) throw bad_input{why};
     storage = std::move(opened).value();
-  }
-
- private:
-  static constexpr char const* not_sharded =
-      ": the node is not sharded; see `synod-log alone --help`";
-
-  static synod::log_identity read_owner(std::string const& path) {
-    std::error_code unknown;
-    if (std::filesystem::is_directory(path + "/log", unknown)) throw bad_input{path + not_sharded};
-    if (!std::filesystem::exists(path + "/" + synod::wal::segment_name(0), unknown)) {
-      throw bad_input{path + ": " +
-                      (unknown ? unknown.message()
-                               : "holds no log; check the path, or name the node with --lost")};
-    }
-    std::string why;
-    auto const files = synod::adapters::posix_files::open(path, why);
-    if (!files) throw bad_input{why};
-    auto const found = owner_of(*files);
-    if (!found || found->cluster.empty())
-      throw bad_input{path + ": damaged, or of a newer version"};
-    return *found;
   }
 };
 

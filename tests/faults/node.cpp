@@ -115,16 +115,24 @@ void recover(synod::service_options const& options, std::string const& address) 
   if (outcome.code != synod::errc::ok) throw std::runtime_error{to_text(outcome)};
 }
 
-void recover(synod::sharded_options const& options, std::string const& address) {
+/// What `synodctl recover` does if all other nodes are lost.
+void recover(synod::sharded_options const& options) {
   namespace sharding = synod::detail::sharding;
   synod::node_id const self{options.id};
   std::string why;
   auto const storage = synod::adapters::open_shared_log(
       options.data, {options.cluster, self}, {.entropy = synod::adapters::random_bits()}, why);
   if (!storage) throw std::runtime_error{why};
-  sharding::recovery_directory recovery{**storage, options.cluster, self};
-  if (auto const failure = recovery.request(address, {}, {}))
-    throw std::runtime_error{failure->what()};
+  auto const report = sharding::collect_report(**storage, options.cluster, self).value();
+  sharding::recovery_terms terms{{}, synod::detail::unix_microseconds()};
+  auto const map = sharding::decode_map(report.map).value();
+  for (auto const& each : map.nodes) terms.lost.insert(each.id);
+  terms.lost.erase(self);
+  sharding::recovery_plan plan;
+  auto failure = plan_recovery({&report, 1}, terms, plan);
+  if (!failure)
+    failure = sharding::recovery_directory{**storage, options.cluster, self}.apply(plan);
+  if (failure) throw std::runtime_error{failure->what()};
 }
 
 struct request {
@@ -215,7 +223,7 @@ void run(std::string const& action, arguments const& given) {
   if (action == "plain recover") {
     recover(plain_options(given), given.at("address"));
   } else if (action == "sharded recover") {
-    recover(sharded_options(given), given.at("address"));
+    recover(sharded_options(given));
   } else if (action == "plain restore") {
     synod::restore_backup(given.at("backup"), plain_options(given));
   } else {

@@ -4,8 +4,25 @@
 #include <cstdlib>
 
 #include "synod/node/detail/node_edit.hpp"
+#include "synod/node/detail/plain/stored_plan.hpp"
+#include "synod/node/detail/plain/survivor_plan.hpp"
 #include "synod/shard/detail/recovery/collect_report.hpp"
 #include "synod/shard/detail/recovery/plan_recovery.hpp"
+
+namespace {
+void plan_plain_service(std::span<std::byte const> bytes) {
+  using namespace synod::adapters::detail;
+  std::string_view const text{reinterpret_cast<char const*>(bytes.data()), bytes.size()};
+  (void)parse_stored_plan(text);
+  (void)probe_targets(text);
+  (void)synod::detail::from_recovery_file<survivor_plan>(bytes);
+  auto const reports = synod::decode<std::vector<survivor_report>>(bytes);
+  if (!reports || !std::ranges::all_of(*reports, [](auto const& one) { return is_valid(one); }))
+    return;
+  survivor_plan plan;
+  if (!survivor_planner{}.run(*reports, {}, 1, plan) && !is_valid(plan)) std::abort();
+}
+}  // namespace
 
 extern "C" int LLVMFuzzerTestOneInput(std::uint8_t const* data, std::size_t size) {
   using namespace synod::detail::sharding;
@@ -14,6 +31,7 @@ extern "C" int LLVMFuzzerTestOneInput(std::uint8_t const* data, std::size_t size
   (void)parse_node_edits({reinterpret_cast<char const*>(data), size}, edits);
   transaction_tracer{0}.add_entry(bytes);
   (void)from_recovery_file<recovery_plan>(bytes);
+  plan_plain_service(bytes);
 
   auto const report = synod::decode<node_report>(bytes);
   if (!report || !from_recovery_file<node_report>(to_recovery_file(*report))) return 0;

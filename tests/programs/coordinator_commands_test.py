@@ -122,12 +122,8 @@ class Data(CoordinatorTest):
         self.assertEqual(self.node.wait(PATIENCE), 0)
         subprocess.run([BIN / "synod-log", "restore", "--coordinator", "saved", "2", f"2={self.peers[2]}"],
                        cwd=self.folder, check=True, capture_output=True)
-        for peers in (2,), (2, 3):
-            node = self.start(id=2, peers=peers)
-            self.assertEqual(self.ctl("--servers", self.clients[2], "store", "get", "--raw", "k").stdout, "v")
-            self.assertEqual("restored as a cluster of one" in (self.folder / "2.log").read_text(), len(peers) > 1)
-            node.terminate()
-            self.assertEqual(node.wait(PATIENCE), 0)
+        self.start(id=2, peers=(2,))
+        self.assertEqual(self.ctl("--servers", self.clients[2], "store", "get", "--raw", "k").stdout, "v")
 
     def test_metrics_and_page(self):
         self.hold(ODD)

@@ -54,6 +54,9 @@ class Runbook(CoordinatorTest):
         self.assertIn("no majority", self.paste())
         self.stop(1, 2, 3)
         self.assertRegex(self.paste(), r"shards_forced: \d.*\nshards_lost: \d")
+        self.launch((4,), six)
+        self.assertIn("node 4 at 127.0.0.1", self.ctl("recover", "apply", "node-1", "plan", code=1).stderr)
+        self.stop(4)
         self.paste()
         self.launch((1, 2, 3), six)
         self.paste()
@@ -82,7 +85,8 @@ class Files(CoordinatorTest):
             subprocess.run(["tar", "-xzf", ROOT / f"tests/compatibility/fixtures/{name}.tar.gz"], cwd=self.folder / where, check=True)
 
     def rejects(self, message, *words):
-        self.assertIn(message, self.ctl("recover", *words, code=1).stderr)
+        offline = ["--offline"] if words[0] == "apply" else []  # the stored addresses are not this test's
+        self.assertIn(message, self.ctl("recover", *words, *offline, code=1).stderr)
 
     def test_stored_files(self):
         stored = self.json("recover", "show", "plan")
@@ -90,7 +94,7 @@ class Files(CoordinatorTest):
         again = self.json("recover", "plan", "new", "report-4", "report-1", "--lost", "2,3")
         self.assertEqual(again["shards_forced"], stored["shards_forced"])
         for directory in ("pending", "1", "1"):
-            self.ctl("recover", "apply", directory, "plan")
+            self.ctl("recover", "apply", "--offline", directory, "plan")
         self.rejects("has changed since its report", "apply", "pending", "new")
 
     def test_bad_input(self):
@@ -110,6 +114,101 @@ class Files(CoordinatorTest):
 
 class FilesOf32f306fa(Files):
     nodes, files = "32f306fa-sharded", "32f306fa-recovery"
+
+
+class Plain(CoordinatorTest):
+    ALL = (1, 2, 3)
+
+    def establish(self):
+        self.nodes = {each: self.start(id=each, peers=self.ALL) for each in self.ALL}
+        self.ctl("store", "put", "k", "old")
+        for each in self.ALL:
+            self.assertEqual(self.value_at(each), "old")
+
+    def stop(self, *ids):
+        for each in ids:
+            self.nodes[each].terminate()
+            self.nodes[each].wait(PATIENCE)
+
+    def value_at(self, node):
+        return self.ctl("--servers", self.clients[node], "store", "get", "--raw", "k").stdout
+
+    def log(self, node):
+        return (self.folder / f"{node}.log").read_text()
+
+    def run_program(self, *words):
+        return subprocess.run([BIN / words[0], *map(str, words[1:])], cwd=self.folder, capture_output=True, text=True,
+                              timeout=PATIENCE, check=False)
+
+    def once(self, node, *flags, peers=()):
+        return self.run_program("synod-coordinator", "--id", node, "--data", node, "--listen", self.clients[node],
+                                "--peers", ",".join(f"{each}={self.peers[each]}" for each in peers or (node,)), *flags)
+
+    def test_the_plan_keeps_the_best_log(self):
+        self.establish()
+        self.stop(1)
+        self.ctl("--servers", self.clients[2], "store", "put", "k", "new")
+        self.stop(2, 3)
+        self.ctl("recover", "collect", "1", "report-1")
+        self.assertEqual(self.once(2, "--recover-collect", "report-2").returncode, 0)
+        self.assertIn(f"no report of node 3 ({self.peers[3]})", self.ctl("recover", "plan", "plan", "report-1", "report-2", code=1).stderr)
+        plan = self.json("recover", "plan", "plan", "report-1", "report-2", "--lost", "3")
+        self.assertEqual((plan["continues_on"], plan["retired_nodes"]), (2, "1"))
+        self.assertIn("no report of node 3", self.ctl("recover", "apply", "3", "plan", code=1).stderr)
+        self.ctl("recover", "apply", "2", "plan")
+        self.assertEqual(self.once(2, "--recover-cancel").returncode, 0)
+        self.assertIn("no recovery is pending", self.ctl("recover", "cancel", "2", code=1).stderr)
+        self.assertEqual(self.once(2, "--recover-apply", "plan").returncode, 0)
+        self.ctl("recover", "apply", "1", "plan")
+        self.assertIn("continues the cluster on node 2", self.once(1).stderr)
+        self.assertIn("a plan has already chosen", self.once(1, "--alone").stderr)
+        self.start(id=2, peers=(2,))
+        self.assertEqual(self.value_at(2), "new")
+
+    def test_no_recovery_beside_a_running_node(self):
+        self.establish()
+        self.stop(3)
+        self.assertEqual(self.value_at(1), "old")
+        self.ctl("recover", "collect", "3", "report")
+        self.ctl("recover", "plan", "plan", "report", "--lost", "1,2")
+        before = self.run_program("synod-log", "show", "3").stdout
+        for done in (self.once(3, "--alone"), self.run_program("synod-log", "alone", "3", self.peers[3]),
+                     self.ctl("recover", "apply", "3", "plan", code=1)):
+            self.assertNotEqual(done.returncode, 0)
+            self.assertIn("runs and has a leader", done.stderr)
+        self.stop(2)
+        self.assertIn(f"node 1 at {self.peers[1]} runs", self.once(3, "--alone").stderr)
+        self.assertEqual(self.run_program("synod-log", "show", "3").stdout, before)
+
+    def test_a_restore_on_two_nodes_never_serves_twice(self):
+        self.establish()
+        self.ctl("backup", "saved")
+        self.stop(*self.ALL)
+        for each in self.ALL:
+            shutil.rmtree(self.folder / str(each))
+        for each in (1, 2):
+            done = self.run_program("synod-log", "restore", "--coordinator", "saved", each, f"{each}={self.peers[each]}")
+            self.assertEqual(done.returncode, 0, done.stderr)
+        self.nodes[1] = self.start(id=1, peers=self.ALL)
+        self.assertIn("waits for node 2, 3 to join", self.log(1))
+        second = self.once(2, peers=self.ALL)
+        self.assertEqual(second.returncode, 3)
+        self.assertIn("another restore or recovery", second.stderr)
+        self.stop(1)
+        shutil.rmtree(self.folder / "2")
+        self.start(id=1, peers=self.ALL)
+        for each in (2, 3):
+            self.start("--join", id=each, peers=self.ALL)
+        self.assertEqual(self.value_at(3), "old")
+
+    def test_stored_files(self):
+        subprocess.run(["tar", "-xzf", ROOT / "tests/compatibility/fixtures/recovery-2.tar.gz"], cwd=self.folder, check=True)
+        stored = self.json("recover", "show", "plan")
+        again = self.json("recover", "plan", "new", "report-2", "report-1", "--lost", "3", "--era-floor", stored["era_floor"])
+        self.assertEqual(again, stored)
+        self.assertEqual((stored["continues_on"], stored["lost_nodes"]), (2, "3"))
+        self.assertIn("continues the cluster on node 2", self.once(1).stderr)
+        self.ctl("recover", "cancel", "1")
 
 
 class PlainMembers(CoordinatorTest):

@@ -105,6 +105,7 @@ class Cluster(EtcdTest):
 
         kept.kill()
         leader.kill()
+        leader.peers = next(each for each in leader.peers.split(",") if each.startswith(f"{leader.id}="))
         leader.spawn("--alone")
         self.assertEqual(leader.process.wait(PATIENCE), 0)
         leader.start()

@@ -140,10 +140,9 @@ class Flags(EtcdTest):
         )
         both = urls | peer_urls("second")
         copy.spawn_with(*as_words(etcd_flags(copy, "copy", both)))
-        self.assertEqual(copy.process.wait(PATIENCE), 2)
-        self.assertIn("restored as a cluster of one", copy.log())
-        copy.spawn_with(*as_words(etcd_flags(copy, "copy", urls)))
         copy.wait_for("ready:")
+        self.assertIn("recovered as a cluster of one, which waits for node", copy.log())
+        self.assertFalse(copy.is_ready())
         second = self.member()
         joins = etcd_flags(second, "second", both) | {"initial-cluster-state": "existing"}
         second.spawn_with(*as_words(joins))

@@ -39,10 +39,8 @@ class Shards(ToolCase):
         cut = self.file((self.folder / "store.backup").read_bytes()[:-1])
         self.rejects(cut, "verify", cut)
 
-    def test_alone(self):
-        before = self.members("1")
-        self.rejects("the cluster knows this node as", "alone", "1", "127.0.0.1:1", "--lost", "2,3")
-        self.rejects("the cluster has no node 9", "alone", "1", self.address("1"), "--lost", "2,9")
-        self.assertEqual(self.members("1"), before)
-        self.assertIn("now serves alone", self.output("alone", "1", self.address("1"), "--lost", "2,3"))
-        self.assertEqual(self.members("1"), before)  # until the survivors agree
+    def test_alone_refers_to_the_plan(self):
+        before = self.output("show", "1")
+        for lost in ((), ("--lost", "2,3")):
+            self.rejects("`synodctl recover collect`, `plan` and `apply`", "alone", "1", self.address("1"), *lost)
+        self.assertEqual(self.output("show", "1"), before)

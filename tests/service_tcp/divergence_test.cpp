@@ -129,7 +129,9 @@ TEST_CASE("a diverged node stops, names the index, and starts again only by forc
   std::string unused;
   any_log log = three.options(1).open_log({}, unused);
   REQUIRE(go_on_alone(log, {1}, "127.0.0.1:1", 77).code == errc::ok);
-  CHECK(service<table>{three.options(1)}.call(fill{1}));
+  service_options alone = three.options(1);
+  alone.peers.erase(alone.peers.find(','));
+  CHECK(service<table>{alone}.call(fill{1}));
 }
 
 TEST_CASE("an upgrade, a restored snapshot and unordered containers cause no alarm") {

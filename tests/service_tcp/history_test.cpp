@@ -43,6 +43,13 @@ class cluster {
   void start(std::initializer_list<std::size_t> ids) {
     for (auto const id : ids) nodes_[id] = std::make_unique<node>(options(id));
   }
+  /// With only itself in `peers`.
+  void start_alone(std::size_t id) {
+    service_options chosen = options(id);
+    std::size_t const own = chosen.peers.find(std::to_string(id) + "=127");
+    chosen.peers = chosen.peers.substr(own, chosen.peers.find(',', own) - own);
+    nodes_[id] = std::make_unique<node>(chosen);
+  }
   void stop(std::initializer_list<std::size_t> ids) {
     for (auto const id : ids) nodes_.erase(id);
   }
@@ -98,7 +105,7 @@ TEST_CASE("the cluster ID survives a restart, and changes with a bootstrap or a 
   three.stop({1, 2, 3});
   any_log log{three.disks[1]};
   REQUIRE(go_on_alone(log, {1}, "127.0.0.1:1", 77).code == errc::ok);
-  three.start({1});
+  three.start_alone(1);
   CHECK(three[1].call(sum{}));
   CHECK(three[1].metrics().cluster_id == 77);
 }
@@ -119,7 +126,7 @@ TEST_CASE("two wiped nodes stop for good when the node with the data returns") {
 
   any_log log{three.disks[2]};  // the operator may still choose this history
   REQUIRE(go_on_alone(log, {2}, "127.0.0.1:1", 77).code == errc::ok);
-  three.start({2});
+  three.start_alone(2);
   CHECK(three[2].call(sum{}).value() == 1);
 }
 

@@ -12,6 +12,7 @@
 #include <thread>
 #include <vector>
 
+#include "synod/adapters/asio/recover.hpp"
 #include "synod/adapters/files/data_log.hpp"
 #include "synod/client.hpp"
 #include "synod/service.hpp"
@@ -47,7 +48,7 @@ class changing_service {
     }
     return all;
   }
-  service<counter>& start(std::uint64_t id, std::vector<std::uint64_t> const& all,
+  service_options options(std::uint64_t id, std::vector<std::uint64_t> const& all,
                           bool joins = false, std::uint64_t replaces = 0) {
     service_options o;
     o.id = id;
@@ -61,7 +62,11 @@ class changing_service {
     o.snapshot_entries = 500;
     o.events = events;
     o.bootstrap = bootstrap_policy::majority;  // tests start some nodes late
-    nodes_[id] = std::make_unique<service<counter>>(o);
+    return o;
+  }
+  service<counter>& start(std::uint64_t id, std::vector<std::uint64_t> const& all,
+                          bool joins = false, std::uint64_t replaces = 0) {
+    nodes_[id] = std::make_unique<service<counter>>(options(id, all, joins, replaces));
     return *nodes_[id];
   }
   std::string directory(std::uint64_t id) const { return data + "/" + std::to_string(id); }
@@ -96,6 +101,9 @@ class changing_service {
   void leave_alone(std::uint64_t id) {
     any_log log = open_log(id);
     CHECK(go_on_alone(log, {id}, address_of(id), adapters::random_bits()).code == errc::ok);
+  }
+  bool fails(std::uint64_t id, std::string const& cause) {
+    return eventually([&] { return nodes_.at(id)->failure().find(cause) != std::string::npos; });
   }
   bool knows_of_removal(std::uint64_t id) {
     return eventually(
@@ -308,12 +316,12 @@ TEST_CASE("one of three goes on alone where the other disks are lost, and gets o
   for (std::uint64_t const id : {1u, 2u, 3u}) group.lose(id);
 
   group.leave_alone(1);
-  group.start(1, {1, 2, 3});
+  group.start(1, {1});
   CHECK(group[1].call(total{}).value() == 10);
 
-  // The old ones do not get in again, though they are a majority of what was.
-  group.start(2, {1, 2, 3});
-  group.start(3, {1, 2, 3});
+  // The old ones stop, though they are a majority of what was.
+  for (std::uint64_t const id : {2u, 3u}) group.start(id, {1, 2, 3});
+  for (std::uint64_t const id : {2u, 3u}) CHECK(group.fails(id, "serves a restored or recovered"));
   for (int i = 0; i < 100; ++i) REQUIRE(group[1].call(add{1}).done());
   CHECK(to_text(group[1].metrics().members) == "voters 1");
   for (std::uint64_t const id : {2u, 3u}) group.lose(id);
@@ -322,6 +330,60 @@ TEST_CASE("one of three goes on alone where the other disks are lost, and gets o
   group[1].change_nodes(group.list({1, 4, 5}));
   CHECK(group.members(5, "voters 1 4 5") == "voters 1 4 5");
   CHECK(group[5].call(total{}).value() == 110);
+}
+
+TEST_CASE("a plan for a service waits for the others to stop, and keeps the best log",
+          "[service][nodes]") {
+  namespace plans = adapters::detail;
+  test::scratch_directory disks;
+  changing_service group;
+  group.data = disks.log();
+  group.found({1, 2, 3});
+  group.lose(1);
+  REQUIRE(group[2].call(add{7}).done());  // with two nodes left, both have it
+  auto const before = group[2].call(total{}).value();
+  group.lose(2);
+
+  std::string const file = group.data + "/file";
+  std::vector<plans::survivor_report> reports;
+  for (std::uint64_t const id : {1u, 2u}) {
+    collect_recovery_report(group.options(id, {1, 2, 3}), file);
+    reports.push_back(plans::read_recovery_file<plans::survivor_report>(file));
+  }
+  plans::survivor_plan plan;
+  REQUIRE_FALSE(plans::survivor_planner{}.run(reports, {{3}}, 1'000'000, plan));
+  REQUIRE(plan.keeper == node_id{2});
+  plans::write_recovery_file(file + "-plan", plan);
+  auto const apply = [&](std::uint64_t id) {
+    apply_recovery_plan(group.options(id, {id}), file + "-plan");
+  };
+  CHECK_THROWS_AS(apply(2), service_error);  // node 3 still runs
+  CHECK_THROWS_AS(cancel_recovery(group.options(2, {2})), service_error);
+  group.lose(3);
+  for (std::uint64_t const id : {1u, 2u}) apply(id);
+  CHECK_THROWS_AS(group.start(1, {1, 2, 3}), service_error);
+  CHECK(group.start(2, {2}).call(total{}).value() == before);
+}
+
+TEST_CASE("a plan prefers a committed entry to a later term", "[service][nodes]") {
+  namespace plans = adapters::detail;
+  auto const report = [](std::uint64_t id, plans::term_end last, std::uint64_t commit) {
+    return plans::survivor_report{"c", {id}, id, "", "0", 4, {{}, {1, 2}, last}, commit, 0, {}, ""};
+  };
+  // Figure 8 of the Raft paper: a leader of term 4 has committed the entry of term 2.
+  std::vector reports{report(1, {3, 3}, 2), report(2, {2, 3}, 3)};
+  auto const keeper = [&] {
+    plans::survivor_plan plan;
+    return plans::survivor_planner{}.run(reports, {}, 1000, plan) ? 0 : plan.keeper.value;
+  };
+  CHECK(keeper() == 2);
+  reports[1].commit = 2;
+  CHECK(keeper() == 1);
+  reports[0].has_diverged = true;
+  CHECK(keeper() == 0);
+  reports[0].has_diverged = false;
+  reports[0].commit = reports[1].commit = 3;
+  CHECK(keeper() == 0);
 }
 
 TEST_CASE("who goes on alone drops a change that was under way", "[service][nodes][OP21][OM07]") {
@@ -548,7 +610,7 @@ TEST_CASE("roles wait until every node is known to read them", "[service][nodes]
       "nodes: not all nodes are known to support learners and priorities; upgrade them first");
 }
 
-TEST_CASE("a backup that is restored twice makes two services", "[service][nodes][OP21]") {
+TEST_CASE("the second restore of a backup stops the nodes of the first", "[service][nodes][OP21]") {
   test::scratch_directory disks;
   changing_service group;
   group.data = disks.log();
@@ -568,7 +630,7 @@ TEST_CASE("a backup that is restored twice makes two services", "[service][nodes
   group.leave_alone(1);
   REQUIRE(group.start(1, {1}).call(add{1}).done());
   for (std::uint64_t const id : {2u, 3u}) group.start(id, {1, id}, true);
-  CHECK(group[2].call(total{}).value() == 100);
+  for (std::uint64_t const id : {2u, 3u}) CHECK(group.fails(id, "serves a restored or recovered"));
   CHECK(group[1].metrics().connected == 0);
   CHECK(group[1].call(total{}).value() == 1);
 }

@@ -82,11 +82,15 @@ TEST_CASE("a transaction whose decider is lost is listed, passed by a backup, an
 
   std::vector<std::size_t> survivors{1, 2, 3};
   std::erase(survivors, lost.value);
+  std::vector<node_report> reports;
   for (std::size_t const each : survivors) {
     rig.kill(each);
-    recovery_directory directory{*rig.hosts[each].disk, "c", {each}};
-    REQUIRE_FALSE(directory.request("h:1" + std::to_string(each), {lost}, {.floor = 1000}));
+    reports.push_back(collect_report(*rig.hosts[each].disk, "c", {each}).value());
   }
+  recovery_plan plan;
+  REQUIRE_FALSE(plan_recovery(reports, {{lost}, 1000}, plan));
+  for (std::size_t const each : survivors)
+    REQUIRE_FALSE(recovery_directory{*rig.hosts[each].disk, "c", {each}}.apply(plan));
   rig.start({survivors[0], survivors[1]});
   rig.world.pass(seconds(15));
   CHECK(rig.service.call(blob_rig::key(0), reserve_seat{}).status() ==

@@ -16,13 +16,6 @@ struct recovery_rig : blob_rig {
     world.pass(seconds(1));
   }
 
-  /// Stops the node, and returns the error.
-  std::string recover(std::size_t id, std::set<node_id> const& lost = {},
-                      era_options next_era = {}) {
-    kill(id);
-    auto const wrong = directory(id).request("h:1" + std::to_string(id), lost, next_era);
-    return wrong ? wrong->what() : "";
-  }
   recovery_directory directory(std::size_t id) { return {*hosts[id].disk, "c", {id}}; }
   /// Stops the survivors.
   recovery_plan plan_for(std::vector<std::size_t> const& ids, std::set<node_id> const& lost) {
@@ -33,6 +26,12 @@ struct recovery_rig : blob_rig {
     }
     recovery_plan plan;
     REQUIRE_FALSE(plan_recovery(reports, {lost, highest_number(reports) + 1'000'000}, plan));
+    return plan;
+  }
+  /// Stops the survivors, and applies one plan to them.
+  recovery_plan recover(std::vector<std::size_t> const& ids, std::set<node_id> const& lost) {
+    recovery_plan plan = plan_for(ids, lost);
+    for (std::size_t const id : ids) REQUIRE_FALSE(directory(id).apply(plan));
     return plan;
   }
   void add_fourth_node() {
@@ -52,8 +51,8 @@ struct recovery_rig : blob_rig {
     start({id});
     REQUIRE(admin().replace_node(lost, entry).done());
   }
-  /// Node 1 misses that node 4 is added. Both survive, and are stopped.
-  void request_with_stale_map() {
+  /// Node 1 misses that node 4 is added. Both survive, and each gets a plan without the other.
+  void recover_with_stale_map() {
     kill(1);
     hosts[4].options.peers = "2=h:12,4=h:14";
     start({4});
@@ -61,7 +60,8 @@ struct recovery_rig : blob_rig {
     world.pass(seconds(10));
     wipe(2);
     wipe(3);
-    for (std::size_t const id : {1U, 4U}) REQUIRE(recover(id, {{2}, {3}}) == "");
+    recover({1}, {{2}, {3}});
+    recover({4}, {{1}, {2}, {3}});
   }
   void check_data() {
     for (std::uint32_t shard = 0; shard < shards; ++shard) {
@@ -75,23 +75,20 @@ TEST_CASE_METHOD(recovery_rig, "shard recovery: a fenced node does not rejoin a 
   wipe(1);
   start({1});
   REQUIRE(has_failed(1, "another disk"));
-  CHECK(recover(1, {node_id{2}}).starts_with("this node is fenced"));
+  kill(1);
+  CHECK(directory(1).apply(plan_for({2, 3}, {node_id{1}})));
   start({1});
   CHECK(has_failed(1, "the directory is fenced"));
 }
 
 TEST_CASE_METHOD(recovery_rig, "shard recovery: a mistaken one can be cancelled until it runs") {
-  REQUIRE(recover(1, {node_id{2}}) == "");
-  start({1});
-  CHECK(node(1).unready() != "");
-  kill(1);
+  recover({1}, {{2}, {3}});
   REQUIRE_FALSE(directory(1).cancel());
   start({1});
   world.pass(seconds(3));
   CHECK(node(1).unready() == "");
 
-  recovery_plan const plan = plan_for({1, 3}, {node_id{2}});
-  for (std::size_t const id : {1U, 3U}) REQUIRE_FALSE(directory(id).apply(plan));
+  recover({1, 3}, {node_id{2}});
   CHECK_FALSE(directory(3).cancel());
   start({1});
   kill(1);
@@ -173,12 +170,12 @@ TEST_CASE_METHOD(recovery_rig, "shard recovery: one survivor serves, and the clu
                  "[shard_recovery_begins_no_era]") {
   wipe(2);
   wipe(3);
-  REQUIRE(recover(1, {}, {.floor = 1'000'000}) == "");
-  REQUIRE(recover(1, {}, {.floor = 2'000'000}) == "");
+  recovery_plan const plan = recover({1}, {{2}, {3}});
+  REQUIRE_FALSE(directory(1).apply(plan));
   start({1});
   CHECK(node(1).unready() == "");
   check_data();
-  CHECK(service.call(key(0), get_era{}).value() == 1'000'000);
+  CHECK(service.call(key(0), get_era{}).value() == plan.history.era_floor);
 
   replace(2, 5);
   replace(3, 6);
@@ -193,7 +190,7 @@ TEST_CASE_METHOD(recovery_rig, "shard recovery: lost nodes that return stop",
                  "[mesh_admits_lost_node]") {
   kill(2);
   kill(3);
-  REQUIRE(recover(1) == "");
+  recover({1}, {{2}, {3}});
   start({1, 2, 3});
   CHECK(has_failed(2, "a forced recovery has given up node 2"));
   CHECK(has_failed(3, "a forced recovery has given up node 3"));
@@ -206,7 +203,7 @@ TEST_CASE_METHOD(recovery_rig, "shard recovery: forces only the shards without a
   shard_map const map = *network(1).map();
   wipe(2);
   wipe(3);
-  for (std::size_t const id : {1U, 4U}) REQUIRE(recover(id, {{2}, {3}}) == "");
+  recover({1, 4}, {{2}, {3}});
   start({1});
   CHECK(node(1).unready().starts_with("the forced recovery waits for node 4"));
   start({4});
@@ -228,61 +225,36 @@ TEST_CASE_METHOD(recovery_rig, "shard recovery: forces only the shards without a
   check_data();
 }
 
-TEST_CASE_METHOD(recovery_rig, "shard recovery: waits for a survivor that only `peers` names",
-                 "[recovery_ignores_peers]") {
-  request_with_stale_map();
-  hosts[1].options.peers += ",4=h:14";
-  start({1});
-  world.pass(seconds(30));
-  CHECK(node(1).unready().starts_with("the forced recovery waits for node 4, which is in `peers`"));
-  start({4});
-  check_data();
-  CHECK(!has_failed(1));
-}
-
 TEST_CASE_METHOD(recovery_rig, "shard recovery: a node stops if it has overlooked a survivor",
                  "[recovery_overlooks_survivors]") {
-  request_with_stale_map();
-  start({1});
-  REQUIRE(node(1).unready() == "");
-  start({4});
-  CHECK(has_failed(1, "did not know of the survivor node 4"));
-  CHECK(node(4).unready() != "");
-
-  kill(4);
-  start({1});
-  CHECK(has_failed(1, "the directory is fenced"));
-  CHECK(
-      recover(1, {{2}, {3}}).starts_with("the last recovery did not know of the survivor node 4"));
-  REQUIRE(recover(1, {{2}, {3}, {4}, {5}}) == "");
-  start({1, 4});
-  check_data();
-}
-
-TEST_CASE_METHOD(recovery_rig, "shard recovery: a node stops if the other side has recovered") {
-  request_with_stale_map();
-  start({1});
-  REQUIRE(node(1).unready() == "");
-  kill(1);
-  REQUIRE(recover(4, {{1}, {2}, {3}}) == "");
+  recover_with_stale_map();
   start({4});
   REQUIRE(node(4).unready() == "");
   start({1});
   world.pass(seconds(5));
   CHECK(has_failed(1, "did not know of the survivor node 4"));
   CHECK(!has_failed(4));
+  start({1});
+  CHECK(has_failed(1, "the directory is fenced"));
 }
 
-TEST_CASE_METHOD(recovery_rig, "shard recovery: a rejected request changes nothing") {
-  add_fourth_node();
-  CHECK(recover(1, {node_id{1}}) == "node 1 is this node, so it cannot be lost");
-  CHECK(recover(1, {node_id{7}}).starts_with("the cluster has no node 7"));
-  CHECK(recover(1).starts_with("this node has no replica of"));
-  CHECK(recover(1, {{2}, {3}}, {.is_enabled = false}) == "a sharded service always begins an era");
-  CHECK(recover(1, {{2}, {3}}, {.floor = 1}) != "");
+TEST_CASE_METHOD(recovery_rig, "shard recovery: a plan replaces a request of `synod-log alone`") {
+  for (std::size_t const id : {1U, 2U, 3U}) kill(id);
+  auto const leave_request = [this] {
+    memory_storage& disk = *hosts[1].disk;
+    recovery_request const request{
+        {{{2}, {3}}, 1000}, true, collect_report(disk, "c", {1}).value()};
+    recovery_state{disk}.set_pending({{.request = to_bytes(request)}});
+    REQUIRE(disk.sync().code == errc::ok);
+  };
+  leave_request();
+  REQUIRE_FALSE(directory(1).cancel());
+  leave_request();
   start({1});
-  CHECK(network(1).is_up({2}));
-  CHECK(!has_failed(2));
+  world.pass(seconds(10));
+  CHECK(node(1).unready().ends_with("`synodctl recover collect`, `plan` and `apply`"));
+  recover({1}, {{2}, {3}});
+  start({1});
   check_data();
 }
 

@@ -25,6 +25,7 @@
 #include "synod/node/node_notes.hpp"
 #include "synod/node/node_reports.hpp"
 #include "synod/replica/forwarded_request.hpp"
+#include "synod/service/detail/recovery_notes.hpp"
 #include "synod/service/required_versions.hpp"
 #include "synod/text.hpp"
 #include "synod/wire/peer_hello.hpp"
@@ -167,6 +168,9 @@ class reconfiguration {
   void compare_peers() {
     if (!leader() || replica_.applied() < replica_.core().commit()) return;
     compares_peers_ = false;
+    if (std::string const list = text_of_peers(nodes());
+        log_.note(synod::detail::nodes_note) != list)
+      log_.put_note(synod::detail::nodes_note, list);
     for (peer_location const& given : options_.nodes) {
       peer_location const* const listed = find_node(wanted_, given.node);
       if (listed == nullptr || *listed == given) continue;
@@ -418,7 +422,7 @@ class reconfiguration {
   synod::detail::wide_membership last_members_;
   node_list absent_;  // newcomers that are not connected
   std::optional<instant> warns_of_absent_;
-  bool compares_peers_ = false;
+  bool compares_peers_ = true;
   bool knows_founders_;
   bool asks_to_join_;
   instant asks_next_;

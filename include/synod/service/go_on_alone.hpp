@@ -25,6 +25,7 @@
 #include "synod/service/any_log.hpp"
 #include "synod/service/detail/divergence_note.hpp"
 #include "synod/service/detail/forced_entries.hpp"
+#include "synod/service/detail/recovery_notes.hpp"
 #include "synod/service/era_options.hpp"
 #include "synod/service/raft_on_any_log.hpp"
 
@@ -35,18 +36,61 @@ inline bool keeps_term_and_vote(std::string_view protocol) noexcept {
   return protocol == "raft" || protocol == "paxos" || protocol == "zab";
 }
 
+namespace detail {
+
+/// `go_on_alone` without its checks of the node. `held` is from the last `recover` of the log.
+inline error force_alone(any_log& log, basic_recovered_log<largest_group_size> const& held,
+                         entered_ballot const& fresh, node_id self, std::string_view address,
+                         std::uint64_t entropy, era_options const& next_era) {
+  auto const last = held.configurations.back();
+  forced_entries entries{log, held, fresh};
+  auto const floor = choose_era_floor(next_era, std::max(noted_era(log), entries.end().value));
+  if (!floor) return floor.error();
+  // First, so that an interrupted recovery cannot leave a single node without them.
+  log.put_note(former_nodes_note, known_nodes(log));
+  log.put_note(awaits_peers_note, "1");
+  if (SYNOD_MUTANT(recovery_begins_no_era, *floor != 0, false)) {
+    entries.begin_era(*floor);
+    note_era(log, *floor);
+  }
+
+  wide_membership alone;
+  alone.add_voter(self);
+  entries.set_members(SYNOD_MUTANT(OM07, alone, last.at.index > held.commit ? last.who : alone));
+
+  std::string const list = std::to_string(self.value) + "=" + std::string(address);
+  entries.add_command(machine::session_nodes{std::as_bytes(std::span{list})});
+  log.put_note(nodes_note, list);
+
+  for (group_member const& one : last.who.members) {
+    if (one.node != self) log.put_note(incarnation_note(one.node), "0");  // no disk has that one
+  }
+  log.put_note(founders_note,
+               std::to_string(self.value).append(recovered_mark) + std::to_string(entropy));
+  if (log.note(old_copy_note)) log.put_note(old_copy_note, "");
+  if (log.note(conflict_note)) log.put_note(conflict_note, "");
+  if (log.note(divergence_note)) log.put_note(divergence_note, "");
+  log.put_note(members_note, std::to_string(fresh.ballot.value) + " 0");  // an empty table
+  log.put_note(history_note, std::to_string(entropy));
+  return log.sync();
+}
+
+}  // namespace detail
+
 /// Writes into the log of a node that does not run that the group is this node alone from now on,
 /// at `address` (HOST:PORT). All that is in the log counts as committed; what only the others had
-/// is lost, also where it was acknowledged. It is another cluster from
-/// then on: the old nodes are refused should they come back, but a
-/// majority of them could still agree among themselves: never start them again.
+/// is lost, also where it was acknowledged. With several survivors, use a plan instead, which
+/// chooses the log (synod/adapters/asio/recover.hpp).
+///
+/// It is another cluster from then on. At its first start, the node stops if a former member runs,
+/// and it serves only once the other nodes in its `peers` have come to join it.
 /// `entropy`: 64 random bits, so that each recovery of one backup is a cluster of its own.
 /// `Core` is the protocol of the log; the default also serves Paxos and Zab, which keep the same.
 /// It begins an `era`, so that no number of the lost history is issued again.
 ///
-/// Errors: `bad_option`, `entropy` is 0, the log is of another protocol, or the era's floor is out
-/// of range; `empty`, the log was never founded; `removed`, this node is not in its group; and
-/// those of the log.
+/// Errors: `bad_option`, `entropy` is 0, the log is of another protocol or has a pending plan, or
+/// the era's floor is out of range; `empty`, the log was never founded; `removed`, this node is not
+/// in its group; and those of the log.
 template <recoverable_by_force Core = raft::core<raft_on_any_log>>
 error go_on_alone(any_log& log, node_id self, std::string_view address, std::uint64_t entropy,
                   era_options const& next_era) {
@@ -60,42 +104,19 @@ error go_on_alone(any_log& log, node_id self, std::string_view address, std::uin
         "recovery: the log uses a different consensus protocol; call `go_on_alone` with its core",
         0};
   }
+  if (detail::has_note(log, detail::pending_plan_note)) {
+    return {errc::bad_option,
+            "recovery: a plan has already chosen the log that continues, and a second recovery "
+            "would split the cluster. Follow that plan, or run `synodctl recover cancel`",
+            0};
+  }
   auto const held = log.wide().recover();
   if (!held) return held.error();
   if (held->configurations.empty()) return {errc::empty, "recovery: the log is empty", 0};
-  auto const last = held->configurations.back();
-  if (last.who.find(self) == nullptr) {
+  if (auto const& last = held->configurations.back(); last.who.find(self) == nullptr)
     return {errc::removed, "recovery: this node is not in its group", last.at.index.value};
-  }
-
-  entered_ballot const fresh = Core::next_ballot(held->hard);
-  detail::forced_entries entries{log, *held, fresh};
-  auto const floor =
-      detail::choose_era_floor(next_era, std::max(detail::noted_era(log), entries.end().value));
-  if (!floor) return floor.error();
-  if (SYNOD_MUTANT(recovery_begins_no_era, *floor != 0, false)) {
-    entries.begin_era(*floor);
-    detail::note_era(log, *floor);
-  }
-
-  detail::wide_membership alone;
-  alone.add_voter(self);
-  entries.set_members(SYNOD_MUTANT(OM07, alone, last.at.index > held->commit ? last.who : alone));
-
-  std::string const list = std::to_string(self.value) + "=" + std::string(address);
-  entries.add_command(machine::session_nodes{std::as_bytes(std::span{list})});
-
-  for (group_member const& one : last.who.members) {
-    if (one.node != self) log.put_note(incarnation_note(one.node), "0");  // no disk has that one
-  }
-  log.put_note(founders_note,
-               std::to_string(self.value) + " alone, as cluster " + std::to_string(entropy));
-  if (log.note(old_copy_note)) log.put_note(old_copy_note, "");
-  if (log.note(detail::conflict_note)) log.put_note(detail::conflict_note, "");
-  if (log.note(detail::divergence_note)) log.put_note(detail::divergence_note, "");
-  log.put_note(detail::members_note, std::to_string(fresh.ballot.value) + " 0");  // an empty table
-  log.put_note(detail::history_note, std::to_string(entropy));
-  return log.sync();
+  return detail::force_alone(log, *held, Core::next_ballot(held->hard), self, address, entropy,
+                             next_era);
 }
 
 /// Takes the era's floor from the system clock.

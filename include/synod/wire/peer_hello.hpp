@@ -30,6 +30,11 @@ inline constexpr std::size_t max_peer_text = 64;
 /// Instead of the founders: of a node that joins a cluster, and does not know yet which.
 inline constexpr std::string_view any_founders = "*";
 
+namespace detail {
+/// Instead of the founders: of a `node_probe`. No cluster has them.
+inline constexpr std::string_view probe_founders = "a recovery's check";
+}  // namespace detail
+
 /// Who a node is, as it says itself.
 struct peer_identity {
   std::string cluster;  ///< the same on all nodes of one cluster; at most 64 characters

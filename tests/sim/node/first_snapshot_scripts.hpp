@@ -23,6 +23,7 @@ class first_snapshot_scripts : public script_base {
     kill(1);
     if (node_sim::recover_by_force(sim_, *group_.slots[1].disk, "h:101").code != errc::ok)
       return sim_.fail("recovery failed");
+    group_.slots[1].options.peers = "1=h:101";
     hold_snapshots(1);
     group_.start(1);
     sim_.run_for(seconds(1));

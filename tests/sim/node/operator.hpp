@@ -111,6 +111,10 @@ class group_operator {
   /// One new node lists all the others, or two list enough to be a majority by themselves.
   void forget_join() {
     if (last_id_ + 2 >= max_hosts) return;
+    // Until a recovered node has served, it stops for any other cluster: see `recovery_mistakes`.
+    node_slot const& recovered = group_.slots[recovered_];
+    if (recovered_ != 0 && !(recovered.is_up() && recovered.run->service->unready().empty()))
+      return;
     std::size_t const known = any_node();
     std::size_t const first = ++last_id_;
     auto const peers = sim_.one_in(2) ? all_nodes() : std::vector{known, first, ++last_id_};

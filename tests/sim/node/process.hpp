@@ -27,6 +27,11 @@ class simulated_process final : public simulated_driver {
  private:
   std::shared_ptr<adapters::detail::peer_network> make_network(
       adapters::peer_options const& options, adapters::detail::link_events& events) override {
+    if (options.max_half_open == 0) {  // a `node_probe`, which only dials from this host
+      network::endpoint& probe = net_.attach(*starting_, *tap_, options, events);
+      (void)probe.listen({"h", static_cast<std::uint16_t>(9000 + starting_->disk->node)});
+      return {std::shared_ptr<void>{}, &probe.runs_on(*this)};
+    }
     // A member opens its peer port first.
     network::endpoint& made =
         starting_->endpoint == nullptr

@@ -34,6 +34,8 @@ class scripted_group : public script_base {
     kill(2);
     if (node_sim::recover_by_force(sim_, *group_.slots[1].disk, "h:101").code != errc::ok)
       return sim_.fail("recovery failed");
+    group_.slots[1].options.peers = "1=h:101";
+    group_.slots[1].options.joins = false;
     for (int start = 0; start < 2; ++start) {
       restart(1);
       await("the recovered node to lead", [&] { return leads(1); });

@@ -69,6 +69,12 @@ constexpr mutant_with_symptom history_mutants[] = {
 /// These must fail a script.
 constexpr char const* script_mutants[] = {"reused_ids_lead_early",
                                           "recovered_joiner_never_leads",
+                                          "recovered_node_ignores_peers",
+                                          "recovered_node_ignores_former_members",
+                                          "old_nodes_ignore_a_recovery",
+                                          "absent_peers_are_not_greeted",
+                                          "other_survivors_start_again",
+                                          "plan_takes_any_log",
                                           "joiners_answer_from_options",
                                           "vacancies_follow_the_options",
                                           "elections_reset_the_backoff",
@@ -183,6 +189,8 @@ test::seeds::coverage_goals goals() {
   all.features.insert(all.features.end(), kinds.begin(), kinds.end());
   all.outcomes.insert(all.outcomes.end(), coordination_users::check::outcomes.begin(),
                       coordination_users::check::outcomes.end());
+  all.outcomes.insert(all.outcomes.end(), std::begin(recovery_mistakes::outcomes),
+                      std::end(recovery_mistakes::outcomes));
   all.features.insert(all.features.end(),
                       {"feature: one node", "feature: two nodes", "feature: three nodes",
                        "feature: four nodes", "feature: five nodes", "feature: two groups"});
@@ -219,7 +227,7 @@ constexpr script_set script_sets[] = {
     {test::handover_scenarios, 6},        {test::first_snapshot_scenarios, 3, 1},
     {test::lagging_disk_scenarios, 3, 4}, {test::poison_scenarios, 12, 4},
     {test::database_scenarios, 3, 4},     {test::node_scenarios, 24},
-    {test::lagging_scenarios, 6}};
+    {test::lagging_scenarios, 6},         {test::recovery_scenarios, 36}};
 
 /// Runs the script up to its first failure.
 bool fails(test::node_scenario const& script, script_set const& set) {

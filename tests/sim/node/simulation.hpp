@@ -17,6 +17,7 @@
 #include "tests/sim/fault_set.hpp"
 #include "tests/sim/node/coordination_users.hpp"
 #include "tests/sim/node/healing.hpp"
+#include "tests/sim/node/recovery_mistakes.hpp"
 
 namespace synod::inline SYNOD_ABI::detail::node_sim {
 
@@ -56,6 +57,7 @@ class node_simulation final : private fault_target {
           service.group().trace(slot.disk->node, slot.run->service->describe());
       }
     }
+    if (services_.size() == 1 && sim_.one_in(2)) recovery_mistakes{services_.front().group()}.run();
     return sim_.outcome();
   }
 

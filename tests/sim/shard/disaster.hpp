@@ -194,14 +194,8 @@ class disaster {
   }
 
   void hand_out(bool is_abandoned) {
-    auto const is_ordinary = [this](node_report const& each) {
-      return !each.pending && plan.nodes.contains(each.node) &&
-             !plan.nodes.at(each.node).trusted_as && !lost_known_to(each).empty();
-    };
-    bool const is_unattended = !is_abandoned && recoveries == 1 &&
-                               std::ranges::all_of(reports_, is_ordinary) && world_.one_in(2);
-    world_.count(is_unattended ? "fault: synod-log alone" : "fault: a plan");
-    world_.trace(is_unattended ? "synod-log alone" : "the plan is applied");
+    world_.count("fault: a plan");
+    world_.trace("the plan is applied");
     for (node_report const& each : reports_) {
       auto const id = static_cast<std::size_t>(each.node.value);
       if (lost.contains(id)) continue;
@@ -210,16 +204,12 @@ class disaster {
         continue;
       }
       for (std::size_t times = 1 + world_.below(2); times != 0; --times) {
-        auto const wrong =
-            is_unattended ? directory(id).request(decode_map(each.map)->find(each.node)->address,
-                                                  lost_known_to(each), {terms_.era_floor})
-                          : directory(id).apply(plan);
-        if (wrong) world_.fail(std::string{"apply: "} + wrong->what());
+        if (auto const wrong = directory(id).apply(plan))
+          world_.fail(std::string{"apply: "} + wrong->what());
         hosts_.at(id).disk->crash(0);
       }
     }
-    if (is_unattended) introduce_survivors();
-    if (!is_abandoned && !is_unattended && world_.one_in(3)) interrupt_an_execution();
+    if (!is_abandoned && world_.one_in(3)) interrupt_an_execution();
   }
   void apply_and_cancel(node_report const& report) {
     auto const id = static_cast<std::size_t>(report.node.value);
@@ -228,46 +218,6 @@ class disaster {
       world_.fail(std::string{"cancel: "} + wrong->what());
     hosts_.at(id).disk->crash(0);
     world_.count("fault: a cancelled plan");
-  }
-  /// After `synod-log alone`, survivors whose maps lack others need them in `peers`, or they wait
-  /// only a moment for them.
-  void introduce_survivors() {
-    bool const updates_peers = world_.one_in(2);
-    bool is_anyone_unknown = false;
-    for (node_report const& each : reports_) {
-      shard_map const map = decode_map(each.map).value();
-      std::string peers;
-      for (auto const& [id, other] : hosts_.nodes()) {
-        if (map.find({id}) != nullptr || (updates_peers && plan.nodes.contains({id})))
-          peers += (peers.empty() ? "" : ",") + other.entry;
-      }
-      hosts_.at(static_cast<std::size_t>(each.node.value)).options.peers = peers;
-      is_anyone_unknown = is_anyone_unknown || !learns_of_all(map);
-    }
-    if (!is_anyone_unknown) return;
-    if (updates_peers) return world_.count("seen: a survivor that only `peers` names");
-    hosts_.net().heal();
-    for (std::size_t const id : living()) hosts_.start(id);
-    world_.pass(seconds(2));
-  }
-  /// Whether the survivors in the map, and those in their newer maps, are all.
-  bool learns_of_all(shard_map const& map) const {
-    bool has_all = true;
-    for (node_report const& each : reports_) {
-      shard_map const theirs = decode_map(each.map).value();
-      if (map.find(each.node) == nullptr) {
-        has_all = false;
-      } else if (theirs.version > map.version) {
-        return learns_of_all(theirs);
-      }
-    }
-    return has_all;
-  }
-  std::set<node_id> lost_known_to(node_report const& report) const {
-    std::set<node_id> known = terms_.lost;
-    auto const map = decode_map(report.map);
-    std::erase_if(known, [&](node_id each) { return map->find(each) == nullptr; });
-    return known;
   }
   /// A node syncs right after it, so only this can stop it halfway.
   void interrupt_an_execution() {

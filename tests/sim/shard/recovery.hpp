@@ -44,10 +44,10 @@ inline std::optional<prepared_recovery> prepare_recovery(blocking_world& in, sha
     reports.push_back(*std::move(report));
   }
   recovery_plan agreed;
-  if (plan_recovery(reports, {{plan.lost.begin(), plan.lost.end()}, plan.era_floor, true},
-                    agreed) ||
-      !agreed.history.emptied.empty())
+  if (plan_recovery(reports, {{plan.lost.begin(), plan.lost.end()}, plan.era_floor}, agreed) ||
+      !agreed.history.emptied.empty() || !agreed.given_up.empty())
     return std::nullopt;
+  agreed.history.held.clear();  // they abort: this operator resolves no transaction
   for (auto const& [group, how] : agreed.repairs) {
     if (how.kind == repair::forced) plan.forced.insert(group);
   }

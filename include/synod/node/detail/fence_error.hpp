@@ -8,6 +8,7 @@
 
 #include "synod/base/abi.hpp"
 #include "synod/node/node_notes.hpp"
+#include "synod/service/detail/recovery_notes.hpp"
 #include "synod/service/service_options.hpp"
 #include "synod/wire/peer_hello.hpp"
 
@@ -29,6 +30,20 @@ inline service_error fence_error(peer_refusal const& cause, bool has_entries) {
                 (has_entries
                      ? conflict_advice
                      : "this node holds no entries. Remove its directory and start it again"));
+  }
+  if (cause.why == hello_refusal::other_founders) {  // from the `recovery_gate`
+    return data("this node was restored or recovered, but " + printable(cause.found, 512) +
+                ". Keep one side. For that one, let this host join it with an empty directory and "
+                "`joins`; for this one, stop the other nodes, empty their directories, and start "
+                "this node again");
+  }
+  if (has_entries && synod::detail::is_recovered(cause.expected)) {
+    return service_error(
+        "peers: node list mismatch: a member now serves a restored or recovered cluster (" +
+        printable(cause.expected) +
+        "), and two clusters would grant the same locks and lose each other's writes. Let this "
+        "host join that one, with an empty directory, a new ID and `joins`; if the recovery was a "
+        "mistake, stop its nodes and start this one again");
   }
   return service_error(
       "peers: node list mismatch: this node was given the nodes " + printable(cause.found) +

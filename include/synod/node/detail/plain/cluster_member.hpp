@@ -125,8 +125,7 @@ class cluster_member {
     is_restart_ = !is_unused(log_);
     return {};
   }
-  /// Listens at its own address among the nodes. Gives what is wrong, in words, and otherwise
-  /// nothing.
+  /// Listens at its own address among the nodes. Returns the error, if any.
   [[nodiscard]] std::optional<std::string> listen() {
     peer_identity who;
     who.cluster = options_.cluster;
@@ -166,6 +165,7 @@ class cluster_member {
     group_.end_background_work();
     if (replica_) replica_->abandon();
     changes_.reset();
+    if (guard_) guard_->stop();
     if (transport_) std::exchange(transport_, nullptr)->stop();
   }
   /// After `end`: closes the log. What was written is on disk.
@@ -353,6 +353,7 @@ class cluster_member {
             group_host_.load()};
   }
   instant now() const noexcept { return host_.now(); }
+  std::uint64_t random_bits() { return host_.driver().random_bits(); }
   any_log const& log() const noexcept { return log_; }
   /// From `start` to `end`.
   running const& operator*() const noexcept { return *replica_; }

@@ -29,6 +29,7 @@
 #include "synod/node/detail/plain/history_claim.hpp"
 #include "synod/node/detail/plain/join_barrier.hpp"
 #include "synod/node/detail/plain/member_registry.hpp"
+#include "synod/node/detail/plain/recovery_gate.hpp"
 #include "synod/node/replica_host_options.hpp"
 
 namespace synod::inline SYNOD_ABI::adapters::detail {
@@ -49,11 +50,16 @@ class history_guard {
         members_(members),
         on_fenced_(std::move(on_fenced)),
         recovered_(position()),
+        gate_(table.host(), table.options(), options, log,
+              [this](peer_refusal const& why) { fence(why, ""); }),
         is_waiting_(!missing_members().empty()) {}
 
+  void stop() { gate_.stop(); }
   std::uint64_t cluster_id() const noexcept { return history_.cluster_id; }
   /// Whether consensus messages may be sent and received.
-  bool takes_part() const noexcept { return !is_waiting_ && !is_fenced_ && members_.takes_part(); }
+  bool takes_part() const noexcept {
+    return !is_waiting_ && !is_fenced_ && gate_.is_open() && members_.takes_part();
+  }
   void announce_members() {
     if (std::exchange(announced_, members_.changes()) == members_.changes()) return;
     for (node_id const peer : table_.connected_peers()) send_claim(peer);
@@ -65,7 +71,8 @@ class history_guard {
   }
   bool may_campaign(auto const& core) const noexcept {
     // A sole voter needs no message to win.
-    if (SYNOD_MUTANT(sole_voter_skips_the_wait, is_waiting_, false)) return false;
+    if (SYNOD_MUTANT(sole_voter_skips_the_wait, is_waiting_, false) || !gate_.is_open())
+      return false;
     if constexpr (requires { core.observe().log.last(); }) {
       return members_.may_campaign(core.observe().in_force.at) &&
              !barrier_.is_ahead_of(core.observe().log.last());
@@ -74,6 +81,7 @@ class history_guard {
   }
   std::string unready() const {
     if (is_fenced_) return "fenced";
+    if (!gate_.is_open()) return gate_.unready();
     if (!members_.takes_part())
       return "waiting to be admitted under its ID, which the cluster must list with the address in "
              "`peers`";
@@ -112,7 +120,9 @@ class history_guard {
       if (yields()) abandon_history(answer);
     } else if (answer.why == hello_refusal::other_members) {
       // A node with entries may start again: the peer's list may be the wrong one.
-      if (is_new || yields()) fence(answer, is_new ? second_cluster_note : "");
+      bool const is_replaced = SYNOD_MUTANT(old_nodes_ignore_a_recovery,
+                                            is_recovered_member(log_, answer.expected), false);
+      if (is_new || is_replaced || yields()) fence(answer, is_new ? second_cluster_note : "");
     }
   }
 
@@ -392,6 +402,7 @@ class history_guard {
   std::uint64_t announced_ = 0;  // `member_registry::changes` as last sent to all peers
   std::function<void(peer_refusal const&)> on_fenced_;
   durable_position recovered_;
+  recovery_gate gate_;
   durable_marks marks_;
   shared_marks shared_;
   std::uint64_t sent_version_ = 0;  // of `shared_`

@@ -50,6 +50,8 @@ class peer_table final : private link_protocol {
   ~peer_table() { stop(); }
 
   maybe_error listen(peer_address const& at) { return links_.network().listen(at); }
+  alarm_queue& host() const noexcept { return host_; }
+  peer_options const& options() const noexcept { return links_.options(); }
   std::uint16_t port() const { return links_.network().port(); }
   void begin() {
     links_.network().start_accepting();
@@ -59,6 +61,7 @@ class peer_table final : private link_protocol {
   /// Closes all links. The handler is not called any more.
   void stop() {
     unmet_alarm_.cancel();
+    absent_alarm_.cancel();
     loopback_alarm_.cancel();
     reconnect_alarm_.cancel();
     links_.for_each([](node_id, peer_link& link) {
@@ -223,6 +226,18 @@ class peer_table final : private link_protocol {
     unmet_alarm_.set(host_.now() + report_once::quiet);
     if (!std::exchange(had_shortage_, false)) handler_.on_unmet(unmet);
   }
+  /// A peer that should dial this node again may have been recovered as another cluster.
+  void greet_absent() {
+    for (auto const& [node, each] : peers_) {
+      if (!each.last_met || each.is_guest || self_.node < node || is_connected(node)) continue;
+      if (links_.address_of(node) != own_address_) links_.dial_if_due(node);
+      absent_alarm_.set(host_.now() + links_.options().unmet_after);
+    }
+  }
+  void expect_absence() {
+    if (SYNOD_MUTANT(absent_peers_are_not_greeted, extends_hello && !follows_log_, false))
+      absent_alarm_.set(host_.now() + links_.options().unmet_after);
+  }
   void close_reconnecting() {
     for (node_id const node : std::exchange(reconnecting_, {})) {
       for (auto const& each : std::vector{links_.pending()}) {
@@ -385,6 +400,7 @@ class peer_table final : private link_protocol {
         stops || why->why == hello_refusal::lost_state || why->why == hello_refusal::lost_disk;
     std::string const text = (is_about_itself ? "" : "it rejects this node: ") + to_text(*why);
     links_.close(link);
+    if (node != node_id{}) expect_absence();
     if (node != node_id{})
       handler_.on_disconnected(node, stops ? parting::goodbye : parting::broken, text);
     if constexpr (requires { handler_.on_refusal(*why); }) {
@@ -412,6 +428,7 @@ class peer_table final : private link_protocol {
       return links_.hasten(link.hello->from.node);
     }
     if (known != nullptr) known->is_refused = true;
+    if (why.why == hello_refusal::own_id && link.hello->from.founders == probe_founders) return;
     report(link, text);
   }
   void on_late(peer_link& link) override {
@@ -435,6 +452,7 @@ class peer_table final : private link_protocol {
       handler_.on_unreachable(node, at + ": " + reason);
   }
   void on_down(node_id node, std::string const& reason) override {
+    expect_absence();
     handler_.on_disconnected(node, parting::broken, reason);
   }
   void on_local_problem(std::string const& reason, bool is_shortage) override {
@@ -457,6 +475,7 @@ class peer_table final : private link_protocol {
   std::map<node_id, peer> peers_;
   peer_links links_;
   alarm_queue::alarm unmet_alarm_{host_, [this] { look_for_unmet(); }};
+  alarm_queue::alarm absent_alarm_{host_, [this] { greet_absent(); }};
   alarm_queue::alarm loopback_alarm_{host_, [this] { deliver_to_self(); }};
   alarm_queue::alarm reconnect_alarm_{host_, [this] { close_reconnecting(); }};
   std::vector<node_id> reconnecting_;

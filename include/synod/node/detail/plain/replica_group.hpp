@@ -25,6 +25,7 @@
 #include "synod/node/detail/plain/command_admission.hpp"
 #include "synod/node/detail/plain/group_turn.hpp"
 #include "synod/node/detail/plain/querying_member.hpp"
+#include "synod/node/detail/plain/stored_plan.hpp"
 #include "synod/node/service_tuning.hpp"
 #include "synod/service/detail/rejected_commands.hpp"
 #include "synod/service/detail/wide_log.hpp"
@@ -108,6 +109,12 @@ class replica_group {
   }
   /// Bootstraps an empty log, or checks an existing one. `directory` is for messages.
   void open(any_log log, std::string const& directory = {}) {
+    if (synod::detail::has_note(log, synod::detail::pending_plan_note)) {
+      if (auto const why =
+              execute_stored_plan(log, *find_node(nodes_, self()), node_.random_bits()))
+        refuse(log_option(), *why, failure_kind::data);
+      inform("executed the recovery plan: this node is now a cluster of one");
+    }
     auto const founded = node_.open(std::move(log));
     if (!founded) refuse(log_option(), node_.in_words(founded.error()), failure_kind::data);
     if (!has_disk()) {

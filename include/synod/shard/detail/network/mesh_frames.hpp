@@ -160,7 +160,7 @@ struct recovery_progress {
 /// To nodes that have sent a `recovery_hello`.
 struct recovery_notice {
   std::uint64_t pending_plan = 0;
-  byte_view request;  ///< a `recovery_request`, or empty
+  byte_view request;  ///< ignored; 0.3.0 may send a `recovery_request`
   byte_view history;  ///< a `recovery_history`, or empty
   recovery_progress progress;
 };

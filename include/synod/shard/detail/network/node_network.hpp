@@ -65,7 +65,7 @@ class node_network final : private mesh_events, private router_links, private se
       return failed;
     clients_.set_address(identity_.self(), at.advertised_clients);
     mesh_.start(at.peers, at.advertised_clients);
-    recovery_.start(at.peers);
+    recovery_.start();
     check_upgrade();
     router_->on_new_routes();
     return std::nullopt;

@@ -33,11 +33,10 @@ class recovery_exchange {
       : node_(node), identity_(identity), mesh_(mesh), log_(log), events_(std::move(events)) {}
 
   /// After the mesh has started.
-  void start(std::vector<map_node> const& configured) {
+  void start() {
     if (!state().is_pending()) return;
-    agreement_.emplace(state(), identity_.self(), configured);
+    agreement_.emplace(state(), identity_.self());
     if (state().plan() != nullptr) mesh_.meet(decode_map(state().plan()->map).value());
-    plans_from_ = node_.now() + time_to_be_dialed;
     step_.set(node_.now());
   }
   void stop() { step_.cancel(); }
@@ -56,7 +55,8 @@ class recovery_exchange {
       step_.set(node_.now());
       if (theirs.progress.plan != 0 && theirs.progress.plan == state().pending_id())
         early_.push_back(theirs.progress);
-      return agreement_->receive(from, theirs);
+      agreement_->receive(from, theirs);
+      return true;
     }
     if (!theirs.history.empty()) {
       auto history = decode<recovery_history>(theirs.history);
@@ -77,9 +77,6 @@ class recovery_exchange {
   }
 
  private:
-  /// Some survivors may have missed that others were added. They know it, and dial it.
-  static constexpr duration time_to_be_dialed = seconds(2);
-
   recovery_state& state() const { return identity_.recovery(); }
 
   void send(node_id to, bool is_first) const {
@@ -89,9 +86,7 @@ class recovery_exchange {
     byte_string history;
     if (is_first && !theirs.is_pending && theirs.plans < state().history().plans.size())
       history = to_bytes(state().history());
-    byte_view request;
-    if (is_first && agreement_) request = state().pending()->request;
-    link->send_notice(recovery_notice{state().pending_id(), request, history, state().progress()});
+    link->send_notice(recovery_notice{state().pending_id(), {}, history, state().progress()});
   }
   void announce() const {
     for (node_id const peer : peers_) send(peer, false);
@@ -99,14 +94,7 @@ class recovery_exchange {
 
   void step() {
     if (!agreement_) return announce();
-    recovery_agreement& agreement = *agreement_;
-    if (state().plan() == nullptr && node_.now() < plans_from_) {
-      step_.set(plans_from_);
-    } else if (agreement.try_to_plan()) {
-      if (!identity_.sync()) return events_.on_disk_failure();
-      announce();
-    }
-    if (agreement.is_agreed()) return execute(agreement);
+    if (agreement_->is_agreed()) return execute(*agreement_);
     if (std::string why = obstacle(); why != reported_) log_.report(reported_ = std::move(why));
   }
   void execute(recovery_agreement const& agreement) {
@@ -140,7 +128,6 @@ class recovery_exchange {
   std::optional<recovery_agreement> agreement_;
   std::set<node_id> peers_;  // that are up, and know these messages
   std::vector<recovery_progress> early_;
-  instant plans_from_;
   std::string reported_;
   adapters::detail::alarm_queue::alarm step_{node_, [this] { step(); }};
 };

@@ -1,13 +1,10 @@
 // SPDX-License-Identifier: BSL-1.0
-// The two ways to prepare the directory of a stopped node for a forced recovery.
+// Prepares the directory of a stopped node for a forced recovery.
 #pragma once
 
 #include "synod/base/detail/suspend_macros.inc"
 
-#include <algorithm>
-#include <cstddef>
-#include <set>
-#include <span>
+#include <cstdint>
 #include <string>
 #include <utility>
 
@@ -29,7 +26,7 @@ class recovery_directory {
 
   /// The plan is valid.
   maybe_error apply(recovery_plan const& plan) {
-    if (auto wrong = load(0)) return wrong;
+    if (auto wrong = load()) return wrong;
     if (plan.cluster != cluster_ ||
         are_other_clusters(plan.origin, report_.identity.settings.origin) ||
         are_other_clusters(plan.cluster_id, report_.cluster_id))
@@ -53,30 +50,9 @@ class recovery_directory {
     return commit();
   }
 
-  /// For `synod-log alone`. If `lost` is empty, all other nodes are, and the recovery is complete
-  /// when this returns.
-  maybe_error request(std::string const& address, std::set<node_id> const& lost,
-                      era_options const& next_era) {
-    if (!next_era.is_enabled) return service_error{"a sharded service always begins an era"};
-    if (auto wrong = load(max_peer_frame_bytes / 4)) return wrong;
-    recovery_terms terms{lost, 0, true};
-    if (auto wrong = check_request(address, terms.lost)) return wrong;
-    if (is_repeated(terms.lost) && (!lost.empty() || !state_.is_pending()))
-      return state_.is_pending() ? commit() : std::nullopt;
-    auto const floor = choose_era_floor(next_era, highest_number({&report_, 1}));
-    if (!floor) return service_error{era_error_text(floor.error())};
-    terms.era_floor = *floor;
-    if (lost.empty()) return continue_alone(terms);
-    byte_string encoded = to_bytes(recovery_request{terms, report_});
-    if (encoded.size() > max_peer_frame_bytes - 1024)
-      return service_error{"this node has too many shards; use `synodctl recover`"};
-    state_.set_pending({{.request = std::move(encoded)}});
-    return commit();
-  }
-
   /// Possible until the node may have told a peer that it has a plan.
   maybe_error cancel() {
-    if (auto wrong = load(0)) return wrong;
+    if (auto wrong = load()) return wrong;
     if (!state_.is_pending()) return service_error{"no recovery is pending"};
     node_report before = report_;
     before.pending.reset();
@@ -94,13 +70,9 @@ class recovery_directory {
     return commit();
   }
 
-  /// After an operation.
-  node_report const& report() const noexcept { return report_; }
-  recovery_state const& state() const noexcept { return state_; }
-
  private:
-  maybe_error load(std::size_t transaction_bytes) {
-    auto found = collect_report(storage_, cluster_, self_, transaction_bytes);
+  maybe_error load() {
+    auto found = collect_report(storage_, cluster_, self_, 0);
     if (!found) return service_error{found.error().what};
     report_ = *std::move(found);
     state_.load();
@@ -112,65 +84,6 @@ class recovery_directory {
     storage_.put_record("identity", to_bytes(report_.identity));
     if (storage_.sync().code == errc::ok) return std::nullopt;
     return service_error{storage_.failure_text(), failure_kind::disk};
-  }
-
-  maybe_error check_request(std::string const& address, std::set<node_id>& lost) const {
-    auto const map = decode_map(report_.map);
-    if (!map) return service_error{"the node has never been part of a cluster"};
-    map_node const* const own = map->find(self_);
-    if (own == nullptr) return service_error{node_text(self_) + " was removed from the cluster"};
-    if (own->address != address) {
-      return service_error{
-          "the cluster knows this node as " + own->address +
-          "; pass that address, and change it afterwards with `synodctl members set`"};
-    }
-    auto const overlooked = report_.overlooked_survivor();
-    if (overlooked && !lost.contains(*overlooked)) {
-      return service_error{"the last recovery did not know of the survivor " +
-                           node_text(*overlooked) +
-                           ", which may have newer data; to give it up, name it with --lost"};
-    }
-    for (node_id const each : lost) {
-      if (each == self_)
-        return service_error{node_text(each) + " is this node, so it cannot be lost"};
-      if (map->find(each) == nullptr && !map->is_removed(each) &&
-          std::ranges::count(report_.lost, each) == 0 && !overlooked) {
-        return service_error{
-            "the cluster has no " + node_text(each) +
-            ", as far as this node knows; `synodctl recover` compares all survivors"};
-      }
-    }
-    bool const are_all_lost = lost.empty();
-    bool has_other_survivors = false;
-    for (map_node const& each : map->nodes) {
-      if (each.id == self_) continue;
-      if (are_all_lost || std::ranges::count(report_.lost, each.id) != 0) lost.insert(each.id);
-      has_other_survivors = has_other_survivors || !lost.contains(each.id);
-    }
-    if (report_.identity.fence.empty() || !has_other_survivors) return std::nullopt;
-    return service_error{
-        "this node is fenced, so its peers would stop it again; use `synodctl recover`"};
-  }
-  bool is_repeated(std::set<node_id> const& lost) const {
-    if (auto const* const pending = state_.pending()) {
-      auto const earlier = decode<recovery_request>(pending->request);
-      return earlier && earlier->terms.lost == lost && pending->lifts_fence;
-    }
-    auto const has_diverged = [](auto const& each) { return each.second.has_diverged; };
-    return !state_.history().plans.empty() && std::ranges::includes(state_.history().lost, lost) &&
-           report_.identity.fence.empty() && std::ranges::none_of(report_.replicas, has_diverged);
-  }
-  maybe_error continue_alone(recovery_terms const& terms) {
-    recovery_plan plan;
-    if (auto wrong = plan_recovery({&report_, 1}, terms, plan)) return wrong;
-    for (auto const& [group, how] : plan.repairs) {
-      if (group == metadata_group || how.kind != repair::emptied) continue;
-      return service_error{"this node has no replica of " + group_label(group) +
-                           "; use `synodctl recover`, with all survivors"};
-    }
-    state_.set_pending({{.plan = std::move(plan)}});
-    execute_plan(storage_, state_, report_.identity, self_);
-    return commit();
   }
 
   group_storage& storage_;

@@ -44,7 +44,7 @@ class recovery_planner {
 
   recovery_plan run() && {
     read_replicas();
-    if (!terms_.is_unattended) give_up_unneeded_suspects();
+    give_up_unneeded_suspects();
     begin_plan();
     for (group_id shard = 0; shard < old_map().shards(); ++shard) plan_shard(shard);
     // Its log may be behind or ahead of the map, so it always starts over.
@@ -55,7 +55,7 @@ class recovery_planner {
       dismissed.insert(each.second->dismissed.begin(), each.second->dismissed.end());
       for (group_id const shard : each.second->recreated) plan_.still_lost.erase(shard);
     }
-    audit_.add_to(plan_.history, dismissed, !terms_.is_unattended);
+    audit_.add_to(plan_.history, dismissed);
     plan_.compacted_logs = audit_.compacted_logs();
     plan_.map = encode_map(map_);
     return std::move(plan_);

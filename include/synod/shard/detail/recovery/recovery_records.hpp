@@ -10,12 +10,11 @@
 #include <optional>
 #include <set>
 #include <string>
-#include <string_view>
 #include <tuple>
 #include <vector>
 
 #include "synod/base/abi.hpp"
-#include "synod/hash/xxh3.hpp"
+#include "synod/node/detail/recovery_file.hpp"
 #include "synod/shard/detail/node/stored_identity.hpp"
 #include "synod/shard/detail/transactions/transaction_messages.hpp"
 
@@ -67,13 +66,10 @@ struct planned_node {
   std::string suspicion{};  ///< the evidence for that
 };
 
-inline std::uint64_t record_hash(byte_view bytes) {
-  return xxh3::hash(std::string_view{reinterpret_cast<char const*>(bytes.data()), bytes.size()},
-                    0) |
-         1;
-}
-
 struct recovery_plan {
+  static constexpr std::uint32_t format = sharded_recovery_format;
+  static constexpr bool is_plan = true;
+
   std::string cluster;
   std::uint64_t origin = 0;
   std::uint64_t cluster_id = 0;
@@ -126,6 +122,9 @@ struct replica_report {
 };
 
 struct node_report {
+  static constexpr std::uint32_t format = sharded_recovery_format;
+  static constexpr bool is_plan = false;
+
   std::string cluster;
   node_id node;
   std::uint64_t cluster_id = 0;
@@ -160,13 +159,12 @@ struct node_report {
 struct recovery_terms {
   std::set<node_id> lost{};
   std::uint64_t era_floor = 0;
-  /// Nobody reads the plan, so it gives up no further node and holds no transaction.
-  bool is_unattended = false;
 };
 
-/// From `synod-log alone`. The survivors exchange these, and each computes the plan.
+/// What `synod-log alone` of 0.3.0 has stored. It is only read, to cancel it.
 struct recovery_request {
   recovery_terms terms;
+  bool is_unattended = false;
   node_report report;
 };
 

@@ -22,7 +22,7 @@
 namespace synod::inline SYNOD_ABI::detail::sharding {
 
 struct pending_recovery {
-  byte_string request{};  ///< an encoded `recovery_request`, or empty
+  byte_string request{};  ///< an encoded `recovery_request` of 0.3.0, or empty
   std::optional<recovery_plan> plan{};
   bool lifts_fence = true;
 };
@@ -34,7 +34,7 @@ class recovery_state {
 
   /// False if the records are unreadable.
   bool load() {
-    if (!read(state_record, stored_) || stored_.format != recovery_format) return false;
+    if (!read(state_record, stored_) || stored_.format != sharded_recovery_format) return false;
     pending_id_ = plan() != nullptr ? plan()->id() : 0;
     bool const is_readable = read(progress_record, progress_);
     follow_history();
@@ -117,7 +117,7 @@ class recovery_state {
   static constexpr std::string_view progress_record = "recovery-progress";
 
   struct stored {
-    std::uint32_t format = recovery_format;
+    std::uint32_t format = sharded_recovery_format;
     recovery_history history;
     std::optional<pending_recovery> pending;
   };

@@ -48,7 +48,7 @@ class transaction_audit {
   std::size_t compacted_logs() const noexcept { return lossy_.empty() ? 0 : compacted_.size(); }
 
   /// What earlier recoveries have found gets only the room that is left.
-  void add_to(recovery_history& history, std::set<transaction> const& dismissed, bool may_hold) {
+  void add_to(recovery_history& history, std::set<transaction> const& dismissed) {
     std::set<transaction> const committed = std::exchange(history.committed, {});
     std::vector<torn_transaction> const torn = std::exchange(history.torn, {});
     listed_ = dismissed;
@@ -65,8 +65,7 @@ class transaction_audit {
       if (known.missing_from.empty() &&
           (may_have_unknown_writers(known) || may_commit_later(known)))
         torn_.push_back({{}, id});
-      if (may_hold && is_in_doubt(known) && history.held.size() < max_ids / 2)
-        history.held.insert(id);
+      if (is_in_doubt(known) && history.held.size() < max_ids / 2) history.held.insert(id);
     }
     // The newest first, since not all may fit.
     std::ranges::sort(torn_);

@@ -1,0 +1,73 @@
+// SPDX-License-Identifier: BSL-1.0
+// What the log of a plain service notes for a restore or a forced recovery.
+#pragma once
+
+#include "synod/base/detail/suspend_macros.inc"
+
+#include <cstddef>
+#include <cstdint>
+#include <span>
+#include <string>
+#include <string_view>
+
+#include "synod/base/abi.hpp"
+#include "synod/machine/session_nodes.hpp"
+#include "synod/reflect/decode.hpp"
+#include "synod/replica/detail/logged_commands.hpp"
+#include "synod/service/any_log.hpp"
+
+namespace synod::inline SYNOD_ABI::detail {
+
+/// The list of nodes that this node followed last, as in `peers`. A stopped node's log has no other
+/// record of the addresses, unless the list has changed since its snapshot.
+inline constexpr std::string_view nodes_note = "nodes";
+/// The nodes of the cluster before a recovery, until a start has found that none of them runs.
+inline constexpr std::string_view former_nodes_note = "former nodes";
+/// Not empty: the node was recovered, and no other has come to join it yet.
+inline constexpr std::string_view awaits_peers_note = "awaits peers";
+/// Not empty: `synodctl recover apply` has stored a `stored_plan` that has not been executed.
+inline constexpr std::string_view pending_plan_note = "pending plan";
+/// The ID of the last plan that this node has executed, in decimal.
+inline constexpr std::string_view executed_plan_note = "executed plan";
+
+/// In the `founders_note` of a recovered cluster, between its first node and its ID.
+inline constexpr std::string_view recovered_mark = " alone, as cluster ";
+
+inline bool is_recovered(std::string_view founders) noexcept {
+  return founders.find(recovered_mark) != std::string_view::npos;
+}
+inline bool has_note(any_log const& log, std::string_view name) {
+  return !log.note(name).value_or("").empty();
+}
+
+/// Adds the entries of one list of nodes to another, unless that has them.
+inline void merge_node_lists(std::string& all, std::string_view more) {
+  while (!more.empty()) {
+    std::string_view const entry = more.substr(0, more.find(','));
+    more.remove_prefix(entry.size() + (entry.size() != more.size() ? 1 : 0));
+    if (("," + all + ",").find("," + std::string(entry) + ",") == std::string::npos)
+      all.append(all.empty() ? "" : ",").append(entry);
+  }
+}
+
+/// Every address that the log knows for the members. An ID may appear with several.
+inline std::string known_nodes(any_log const& log) {
+  std::string logged;
+  for_each_logged_command(log, log.base().index, {max_index}, [&](std::span<std::byte const> one) {
+    using verb = machine::session_verb;
+    if (one.empty() || (one[0] != static_cast<std::byte>(verb::nodes) &&
+                        one[0] != static_cast<std::byte>(verb::amend_nodes)))
+      return;
+    if (auto const read = decode_prefix<machine::session_nodes>(one.subspan(1)))
+      logged.assign(reinterpret_cast<char const*>(read->first.list.data()),
+                    read->first.list.size());
+  });
+  std::string all = log.note(former_nodes_note).value_or("");
+  merge_node_lists(all, log.note(nodes_note).value_or(""));
+  merge_node_lists(all, logged);
+  return all;
+}
+
+}  // namespace synod::inline SYNOD_ABI::detail
+
+#include "synod/base/detail/restore_macros.inc"
