@@ -494,6 +494,7 @@ set(SYNOD_HEADERS
   synod/adapters/detail/backup_file.hpp
   synod/adapters/detail/directory_watch.hpp
   synod/adapters/detail/file_log_check.hpp
+  synod/adapters/detail/lease_clock.hpp
   synod/adapters/detail/resource_usage.hpp
   synod/adapters/files/restore.hpp
   synod/adapters/rocksdb/detail/database_check.hpp

@@ -16,6 +16,7 @@
 #include "apps/synodctl/sentinel.hpp"
 #include "apps/synodctl/signal_relay.hpp"
 #include "apps/text/escape.hpp"
+#include "synod/adapters/detail/lease_clock.hpp"
 
 namespace synodctl {
 
@@ -24,11 +25,6 @@ namespace {
 using std::chrono::milliseconds;
 using std::chrono::nanoseconds;
 
-#ifdef CLOCK_BOOTTIME
-constexpr clockid_t uptime_clock = CLOCK_BOOTTIME;
-#else
-constexpr clockid_t uptime_clock = CLOCK_MONOTONIC;
-#endif
 constexpr nanoseconds never = nanoseconds::max();
 /// For a process that the command leaves behind to end unnoticed.
 constexpr milliseconds settling_time{1000};
@@ -218,7 +214,7 @@ class supervision {
       resume.sigev_notify = SIGEV_SIGNAL;
       resume.sigev_signo = SIGCONT;
       timer_t made{};
-      if (::timer_create(uptime_clock, &resume, &made) != 0) return;
+      if (::timer_create(synod::adapters::detail::lease_clock_id, &resume, &made) != 0) return;
       timer_ = made;
     }
     itimerspec due{};
@@ -265,11 +261,7 @@ class supervision {
 
 }  // namespace
 
-nanoseconds uptime() {
-  timespec now{};
-  ::clock_gettime(uptime_clock, &now);
-  return std::chrono::seconds(now.tv_sec) + nanoseconds(now.tv_nsec);
-}
+nanoseconds uptime() { return nanoseconds{synod::adapters::detail::lease_clock_now().ns}; }
 
 supervisor::supervisor(job const& what) {
   std::array<int, 2> const orders = socket_pair();

@@ -31,7 +31,7 @@ class [[nodiscard]] lease {
   lease_id id() const& noexcept { return keeper_->id; }
   duration ttl() const noexcept { return keeper_->ttl; }
   /// How long the lease lasts at least if no renewal succeeds and nobody revokes it. Reads the
-  /// local clock, so it is correct immediately after a pause of this process.
+  /// local clock, so it is correct immediately after a pause of this process or its host.
   duration remaining() const&;
   /// False once the lease may have expired. It never becomes true again.
   bool is_held() const&;

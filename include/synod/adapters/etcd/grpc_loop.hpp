@@ -20,6 +20,7 @@
 #include <utility>
 #include <vector>
 
+#include "synod/adapters/detail/lease_clock.hpp"
 #include "synod/base/abi.hpp"
 #include "synod/base/chrono.hpp"
 #include "synod/service/operation.hpp"
@@ -54,7 +55,7 @@ class grpc_loop final : public synod::detail::scheduler {
  public:
   using response_handler = std::function<void(grpc::Status const&, std::string const&)>;
 
-  instant now() const override { return from_chrono(std::chrono::steady_clock::now()); }
+  instant now() const override { return lease_clock_now(); }
   bool can_block() const override { return thread_.load() != std::this_thread::get_id(); }
   /// `task` is discarded if the loop stops first.
   timer after(duration delay, std::function<void()> task) {

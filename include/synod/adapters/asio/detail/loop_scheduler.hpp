@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSL-1.0
-// A `scheduler` on an Asio loop and the steady clock.
+// A `scheduler` on an Asio loop and the lease clock.
 #pragma once
 
 #include "synod/base/detail/suspend_macros.inc"
@@ -10,6 +10,7 @@
 #include <memory>
 
 #include "synod/adapters/asio/detail/any_handler.hpp"
+#include "synod/adapters/detail/lease_clock.hpp"
 #include "synod/base/abi.hpp"
 #include "synod/base/chrono.hpp"
 #include "synod/base/detail/linkage.hpp"
@@ -22,7 +23,7 @@ class loop_scheduler final : public synod::detail::scheduler,
  public:
   explicit loop_scheduler(boost::asio::io_context& loop);
 
-  instant now() const override { return from_chrono(std::chrono::steady_clock::now()); }
+  instant now() const override { return lease_clock_now(); }
   bool can_block() const override { return !loop_.get_executor().running_in_this_thread(); }
   synod::detail::process_identity identity() const override { return current_identity(); }
   /// In the loop's thread.

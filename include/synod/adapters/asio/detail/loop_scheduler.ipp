@@ -46,7 +46,7 @@ SYNOD_INLINE void loop_scheduler::arm_in_loop() {
 SYNOD_INLINE void loop_scheduler::arm() {
   auto const due = next_timer();
   if (!due) return;
-  alarm_.expires_at(to_chrono(std::min(*due, now() + hours(1))));
+  alarm_.expires_after(to_chrono(std::min(*due - now(), hours(1))));
   detail::wait_on(alarm_, [weak = weak_from_this()](boost::system::error_code cancelled) {
     auto const self = weak.lock();
     if (cancelled || !self) return;

@@ -8,13 +8,13 @@
 #include <boost/asio/steady_timer.hpp>
 #include <chrono>
 #include <cstdint>
-#include <ctime>
 #include <memory>
 #include <optional>
 #include <utility>
 
 #include "synod/adapters/asio/detail/any_handler.hpp"
 #include "synod/adapters/asio/detail/tcp_network.hpp"
+#include "synod/adapters/detail/lease_clock.hpp"
 #include "synod/adapters/random_bits.hpp"
 #include "synod/base/abi.hpp"
 #include "synod/base/chrono.hpp"
@@ -34,17 +34,7 @@ class node_runner final : public node_driver, public std::enable_shared_from_thi
     auto const since = std::chrono::system_clock::now().time_since_epoch();
     return static_cast<std::uint64_t>(since / std::chrono::milliseconds{1});
   }
-  instant lease_clock() const noexcept override {
-#if defined(CLOCK_BOOTTIME)
-    constexpr clockid_t counts_suspension = CLOCK_BOOTTIME;
-#else
-    constexpr clockid_t counts_suspension = CLOCK_MONOTONIC;
-#endif
-    timespec time{};
-    ::clock_gettime(counts_suspension, &time);
-    return instant{static_cast<std::uint64_t>(time.tv_nsec)} +
-           seconds(static_cast<std::uint64_t>(time.tv_sec));
-  }
+  instant lease_clock() const noexcept override { return lease_clock_now(); }
   std::uint64_t random_bits() override { return adapters::random_bits(); }
   std::shared_ptr<peer_network> make_network(peer_options const& options,
                                              link_events& events) override {
