@@ -69,6 +69,7 @@ class redis_client {
   static adapters::peer_address validated(redis_options const& options) {
     if (options.call_timeout.ns == 0) throw service_error("call_timeout: must be positive");
     if (options.response_timeout.ns == 0) throw service_error("response_timeout: must be positive");
+    if (options.max_ttl.ns == 0) throw service_error("max_ttl: must be positive");
     if (options.max_calls == 0) throw service_error("max_calls: must be positive");
     if (options.sentinel && !options.endpoint.empty())
       throw service_error("endpoint: cannot be combined with sentinel");

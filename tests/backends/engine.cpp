@@ -24,7 +24,8 @@ engine start_engine(std::string const& name) {
             return engine_client{
                 std::make_shared<redis_client>(redis_options{.endpoint = endpoint,
                                                              .recovery_delay = milliseconds(100),
-                                                             .events = [](std::string_view) {}})};
+                                                             .events = [](std::string_view) {},
+                                                             .max_ttl = seconds(60)})};
           }};
 }
 

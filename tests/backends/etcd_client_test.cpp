@@ -310,7 +310,7 @@ TEST_CASE("etcd_client verifies the server and presents its certificate") {
 struct restorable {
   restorable() { admin().db.put("k", "saved").value(); }
   static etcd_options options_for(std::string const& endpoint) {
-    return {.endpoints = endpoint, .call_timeout = synod::test::hang_guard()};
+    return {.endpoints = endpoint, .call_timeout = synod::test::hang_guard(), .recovery_delay = {}};
   }
   session admin() const { return session{options_for(servers.endpoints())}; }
   void restore_unseen(std::string const& token = "etcd-cluster") {
@@ -391,6 +391,22 @@ TEST_CASE("etcd_client gives up leases that a restore has kept", "[restore]") {
   CHECK(eventually([&] { return !plain.is_held(); }));
   auto const next = primary.campaign("third").value();
   CHECK(eventually([&] { return has_leader.load(); }));
+}
+
+TEST_CASE("etcd_client leaves the holders that a restore has removed time to notice",
+          "[restore][etcd_restore_grants_locks]") {
+  if (etcd_cluster::is_synod()) return;
+  restorable at;
+  session const rival{{.endpoints = at.servers.endpoints(),
+                       .call_timeout = synod::test::hang_guard(),
+                       .recovery_delay = 5s}};
+  at.servers.save_snapshot();
+  auto const held = co::mutex{at.client.at, "job", {.ttl = 5s}}.lock().value();
+  rival.db.get("k").value();
+  at.restore_unseen();
+  auto const taken = co::mutex{rival.at, "job"}.lock().value();
+  CHECK(!held.is_held());
+  CHECK(rival.reports("recovery_delay"));
 }
 
 TEST_CASE("etcd_client checks its locks when a compaction hides a restore", "[restore]") {

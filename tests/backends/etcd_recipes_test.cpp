@@ -96,6 +96,22 @@ TEST_CASE("recipes: an operator deletes keys and revokes leases",
   CHECK(synod::test::named(lock.try_lock()).done());
 }
 
+TEST_CASE("recipes: a holder learns that its key is gone",
+          "[recipes][etcd_holder_misses_deletion]") {
+  on_etcd const at;
+  auto const guard = co::mutex{at.client.locks, "job", {.ttl = 3s}}.lock().value();
+  auto const term =
+      co::election{*at.client.elections, "primary", {.ttl = 3s}}.campaign("me").value();
+  auto const listed = co::registry{*at.client.services, "cache", {.ttl = 3s}}.add({"a:1"}).value();
+  std::string const instances = "cache.synod/instances/";
+  CHECK(at.store.erase(at.keys("job/", 1)[0].key).done());
+  CHECK(at.store.put(at.keys("primary/", 1)[0].key, "without a lease").done());
+  CHECK(at.store.erase(at.keys(instances, 1)[0].key).done());
+  CHECK(eventually([&] { return !guard.is_held(); }));
+  CHECK(eventually([&] { return !term.is_held(); }));
+  at.keys(instances, 1);
+}
+
 TEST_CASE("recipes: stored formats, foreign values and unsupported settings", "[recipes]") {
   on_etcd const at;
   co::counter const hits{at.client.counters, "hits"};

@@ -35,7 +35,11 @@ void check_redis(std::size_t passes, synod::backends::check_options const& chose
                        "+@write", "+@scripting", "+info", "+time", "+publish", "+subscribe",
                        "+select"}};
   check_conformance<synod::redis_client>(
-      synod::redis_options{.user = "app", .password = "secret", .events = {}},
+      synod::redis_options{.user = "app",
+                           .password = "secret",
+                           .recovery_delay = synod::seconds(1),
+                           .events = {},
+                           .max_ttl = synod::seconds(60)},
       {.port = server.port(),
        .restart = [&] { server.restart(); },
        .set_denied =

@@ -36,7 +36,11 @@ struct volatile_redis : synod::test::redis_server {
 };
 
 synod::redis_options quick(std::string const& endpoint, synod::duration recovery = {}) {
-  return {.endpoint = endpoint, .recovery_delay = recovery, .events = {}};
+  return {.endpoint = endpoint,
+          .recovery_delay = recovery,
+          .events = {},
+          .max_ttl = seconds(600),
+          .accepts_counter_loss = true};
 }
 bool reports(redis_client const& client, char const* text) {
   return eventually([&] { return client.last_error().find(text) != std::string::npos; });
@@ -249,6 +253,51 @@ TEST_CASE("redis: a holder that misses the recovery learns of its loss") {
   relay.set_partitioned(false);
   CHECK(eventually([&] { return !held->is_held(); }));
   CHECK(synod::test::named(mine.try_lock()).status() == call_status::busy);
+}
+
+TEST_CASE("redis: a holder that is cut off outlasts no recovery", "[redis_ttl_is_unlimited]") {
+  volatile_redis server;
+  tcp_relay relay{server.port()};
+  auto const client_of = [](std::string const& endpoint) {
+    return redis_client{{.endpoint = endpoint, .events = {}, .max_ttl = seconds(3)}};
+  };
+  redis_client const holder = client_of(relay.endpoint());
+  CHECK(synod::test::named(mutex{holder, "m", {.ttl = seconds(4)}}.try_lock()).status() ==
+        call_status::invalid_ttl);
+  CHECK(reports(holder, "raise max_ttl"));
+  auto const held = mutex{holder, "m", {.ttl = seconds(3)}}.lock().value();
+  relay.set_partitioned(true);
+  GENERATE(false, true) ? server.restart() : (void)server.run({"FLUSHALL"});
+  redis_client const rival = client_of(server.endpoint());
+  auto const taken = mutex{rival, "m", {.ttl = seconds(3)}}.lock().value();
+  CHECK(!held.is_held());
+}
+
+TEST_CASE("redis: the first use waits only for what a restart may have lost") {
+  volatile_redis const server;
+  auto const pause_of = [&](std::string const& prefix) {
+    redis_client const client{{.endpoint = server.endpoint(), .key_prefix = prefix, .events = {}}};
+    REQUIRE(synod::test::named(client.lease(seconds(10))).done());
+    auto const field = [&](char const* name) {
+      return std::stoull(server.run({"HGET", prefix + "state", name}));
+    };
+    return (field("recovery") - field("epoch") + 1000) / 1'000'000;
+  };
+  REQUIRE(eventually([&] {
+    std::string const info = server.run({"INFO", "server"});
+    return std::stoi(info.substr(info.find("uptime_in_seconds:") + 18)) >= 2;
+  }));
+  CHECK(pause_of("first:") < 10);
+  server.run({"FLUSHALL"});
+  CHECK(pause_of("first:") == 10);
+}
+
+TEST_CASE("redis: a holder learns that its lock was removed by hand") {
+  volatile_redis const server;
+  redis_client const client{quick(server.endpoint())};
+  auto const held = mutex{client, "m", {.ttl = seconds(2)}}.lock().value();
+  server.run({"ZREMRANGEBYLEX", "synod:index", "[q", "(r"});
+  CHECK(eventually([&] { return !held.is_held(); }));
 }
 
 TEST_CASE("redis: a waiter that gives up leaves the queue", "[redis_waiter_never_withdraws]") {

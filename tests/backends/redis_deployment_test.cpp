@@ -48,8 +48,10 @@ TEST_CASE("redis: a failback within one process begins a recovery") {
   replicated_redis const servers;
   tcp_relay relay{servers.a.port()};
   redis_client const holder{{.endpoint = relay.endpoint(), .recovery_delay = 600s, .events = {}}};
-  redis_client const other{
-      {.endpoint = servers.a.endpoint(), .recovery_delay = 600s, .events = {}}};
+  redis_client const other{{.endpoint = servers.a.endpoint(),
+                            .recovery_delay = 600s,
+                            .events = {},
+                            .accepts_counter_loss = true}};
   REQUIRE(co::counter{other, "n"}.add().done());
   servers.a.run({"HSET", "synod:state", "recovery", "0"});
   REQUIRE(eventually([&] { return servers.b.run({"HGET", "synod:state", "recovery"}) == "0\n"; }));
@@ -62,6 +64,24 @@ TEST_CASE("redis: a failback within one process begins a recovery") {
         call_status::busy);
   relay.set_partitioned(false);
   CHECK(held.unlock({hang_guard()}).done());
+}
+
+TEST_CASE("redis: counters reject a server that can lose them") {
+  redis_server const server{{"--repl-diskless-sync-delay", "0"}}, replica;
+  redis_client const client{{.endpoint = server.endpoint(), .recovery_delay = 0s, .events = {}}};
+  co::counter const invoices{client, "invoices"};
+  REQUIRE(invoices.add().done());
+  bool const replicates = GENERATE(false, true);
+  replicates ? replicated_redis::follow(replica, server)
+             : (void)server.run({"CONFIG", "SET", "appendonly", "no"});
+  CHECK(invoices.add().status() == call_status::not_supported);
+  CHECK(has(client.last_error(), replicates ? "has replicas" : "no append-only file"));
+  CHECK(invoices.get().status() == call_status::not_supported);
+  CHECK(invoices.erase().status() == call_status::not_supported);
+  CHECK(synod::test::named(co::mutex{client, "job"}.lock({hang_guard()})).done());
+  redis_client const lenient{
+      {.endpoint = server.endpoint(), .events = {}, .accepts_counter_loss = true}};
+  CHECK(co::counter{lenient, "invoices"}.add()->value == 2);
 }
 
 TEST_CASE("redis: the client follows the Sentinels' primary") {
@@ -80,7 +100,8 @@ TEST_CASE("redis: the client follows the Sentinels' primary") {
         .await_listening();
     settings.endpoints += (i == 0 ? "" : ",") + loopback(port);
   }
-  redis_client const client{{.recovery_delay = {}, .events = {}, .sentinel = settings}};
+  redis_client const client{
+      {.recovery_delay = 0s, .events = {}, .sentinel = settings, .accepts_counter_loss = true}};
   co::counter const count{client, "n"};
   CHECK(count.add(1, {hang_guard()}).done());
   CHECK(status_with({.sentinel = synod::redis_sentinel{settings.endpoints, "other"}}) ==
@@ -110,7 +131,7 @@ TEST_CASE("redis: a missing permission is named, and nothing is half done") {
   synod::redis_options const options{.endpoint = server.endpoint(),
                                      .user = "app",
                                      .password = "secret",
-                                     .recovery_delay = {},
+                                     .recovery_delay = 0s,
                                      .events = {}};
   for (char const* command : {"time", "info", "hset", "zadd"}) {
     create({"+@all", std::string("-") + command});
@@ -144,7 +165,7 @@ TEST_CASE("redis: TLS verifies the server and presents a certificate") {
                              ours.file()}};
   auto const with = [&](synod::backend_tls const& tls) {
     return synod::redis_options{.endpoint = loopback(port),
-                                .recovery_delay = {},
+                                .recovery_delay = 0s,
                                 .events = {},
                                 .tls = synod::redis_tls(tls)};
   };

@@ -66,15 +66,18 @@ TEST_CASE("remote clients name an invalid option, but no credential") {
             synod::consul_options{.endpoints = nobody, .token_file = "."}) == "token_file");
   CHECK(blamed<synod::consul_client>(synod::consul_options{.endpoints = nobody, .max_calls = 0}) ==
         "max_calls");
-  CHECK(blamed<synod::kubernetes_client>(synod::kubernetes_options{nobody, "Prod"}) ==
-        "namespace_name");
+  for (char const* const name : {"Prod", ""}) {
+    CHECK(blamed<synod::kubernetes_client>(synod::kubernetes_options{nobody, name}) ==
+          "namespace_name");
+  }
 }
 
 TEST_CASE("remote clients time out at a wrong address, and stop") {
   std::string const nobody = loopback(free_port());
   synod::zookeeper_client zookeeper{{.endpoints = nobody, .events = {}}};
   synod::consul_client consul{{.endpoints = nobody, .events = {}}};
-  synod::kubernetes_client kubernetes{{.endpoints = nobody, .events = {}}};
+  synod::kubernetes_client kubernetes{
+      {.endpoints = nobody, .namespace_name = "default", .events = {}}};
   CHECK(co::counter{zookeeper, "n"}.add(1, {100ms}).status() == call_status::timed_out);
   CHECK(co::counter{consul, "n"}.add(1, {100ms}).status() == call_status::timed_out);
   CHECK(synod::test::named(co::registry{kubernetes, "cache"}.add({"a:1"})).status() ==
@@ -108,6 +111,20 @@ TEST_CASE("Consul's instance is removed under its new token, after denials and d
   CHECK(added.remove().status() == call_status::permission_denied);
   client.stop();
   server.between_requests([&] { CHECK(accepted == arguments{"register", "register", "remove"}); });
+}
+
+TEST_CASE("Consul's list is denied if the token may read none of it") {
+  scripted_http server{[](scripted_http::request const& one) -> scripted_http::response {
+    std::string headers = "X-Consul-Index: 1\r\n";
+    if (!remote::mentions(one.target, "/empty"))
+      headers += "X-Consul-Results-Filtered-By-ACLs: true\r\n";
+    bool const has_some = remote::mentions(one.target, "/partial");
+    return {200, has_some ? R"([{"Service": {"Address": "a"}}])" : "[]", headers};
+  }};
+  synod::consul_client const client{{.endpoints = server.endpoint(), .events = {}}};
+  CHECK(co::registry{client, "hidden"}.list().status() == call_status::permission_denied);
+  CHECK(co::registry{client, "empty"}.list().value().instances.empty());
+  CHECK(co::registry{client, "partial"}.list().value().instances.size() == 1);
 }
 
 TEST_CASE("stored format 1 of a counter on ZooKeeper and Consul") {

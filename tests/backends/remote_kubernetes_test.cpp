@@ -42,13 +42,19 @@ class api_server {
       lease_["metadata"]["resourceVersion"] = std::to_string(++version_);
     });
   }
+  void set_vacant(int transitions) {
+    http_.between_requests([&] {
+      lease_["spec"] = {{"leaseTransitions", transitions}, {"leaseDurationSeconds", 600}};
+      lease_["metadata"]["resourceVersion"] = std::to_string(++version_);
+    });
+  }
   std::string holder() {
     std::string found;
     http_.between_requests([&] { found = remote::lease_object{lease_}.holder(); });
     return found;
   }
   synod::kubernetes_options options() const {
-    return {.endpoints = http_.endpoint(), .events = {}};
+    return {.endpoints = http_.endpoint(), .namespace_name = "default", .events = {}};
   }
 
  private:
@@ -164,4 +170,21 @@ TEST_CASE("kubernetes: a view notices what a dead watch has missed") {
   CHECK(eventually([&] { return is_watching.load(); }));
   server.set_address("192.0.2.2");
   CHECK(shows(view, "192.0.2.2:80"));
+}
+
+TEST_CASE("kubernetes: a port that the Service lacks is not found") {
+  api_server server;
+  synod::kubernetes_client const client{server.options()};
+  CHECK(co::registry{client, "cache:rdis"}.list({hang_guard()}).status() == call_status::not_found);
+  CHECK(remote::mentions(client.last_error(), "no port named rdis"));
+}
+
+TEST_CASE("kubernetes: a restore delays a client that has never seen the holder") {
+  api_server server;
+  synod::kubernetes_client const client{server.options()};
+  server.set_vacant(7);
+  CHECK(co::election{client, "job"}.leader({hang_guard()}).status() == call_status::not_found);
+  server.set_vacant(3);
+  CHECK(synod::test::named(co::mutex{client, "job"}.try_lock({hang_guard()})).status() ==
+        call_status::busy);
 }

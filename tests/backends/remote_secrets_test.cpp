@@ -56,7 +56,7 @@ TEST_CASE("no client repeats a secret from its options") {
   check_fields<synod::consul_client>(consul,
                                      {&consul.endpoints, &consul.token, &consul.token_file});
   check_tls_fields<synod::consul_client>(consul);
-  synod::kubernetes_options pod{nobody};
+  synod::kubernetes_options pod{nobody, "default"};
   check_fields<synod::kubernetes_client>(pod, {&pod.endpoints, &pod.namespace_name, &pod.token,
                                                &pod.token_file, &pod.service_account});
   check_tls_fields<synod::kubernetes_client>(pod);

@@ -63,7 +63,7 @@ struct cluster {
     REQUIRE((has_text(output, "created") || has_text(output, "configured")));
   }
   synod::kubernetes_options options() const {
-    return {.endpoints = loopback(proxy_port), .events = {}};
+    return {.endpoints = loopback(proxy_port), .namespace_name = "default", .events = {}};
   }
 };
 
@@ -103,7 +103,8 @@ TEST_CASE("kubernetes: conformance", "[kubernetes]") {
     set_rights("pod", false);
   };
   check_conformance<kubernetes_client>(
-      synod::kubernetes_options{.token_file = at.files / "token", .events = {}},
+      synod::kubernetes_options{
+          .namespace_name = "default", .token_file = at.files / "token", .events = {}},
       {.port = at.proxy_port,
        .restart = restart,
        .is_fifo = false,
@@ -155,7 +156,8 @@ TEST_CASE("kubernetes: names, limits, a deletion, and EndpointSlices", "[kuberne
                            [&] { output_of(at.kubectl({"delete", "lease", "removed"})); });
 
   tcp_relay relay{at.proxy_port};
-  kubernetes_client const isolated{{.endpoints = relay.endpoint(), .events = {}}};
+  kubernetes_client const isolated{
+      {.endpoints = relay.endpoint(), .namespace_name = "default", .events = {}}};
   auto const held = co::mutex{isolated, "job", {.ttl = 6s}}.lock(patient()).value();
   pending<co::lock_guard> waiter;
   co::mutex{other, "job"}.lock({}, waiter.callback());
@@ -176,7 +178,7 @@ TEST_CASE("kubernetes: names, limits, a deletion, and EndpointSlices", "[kuberne
   at.apply(slice("one", R"({"addresses": ["10.0.0.1"], "conditions": {"ready": false}})"));
   CHECK(becomes({{"10.0.0.2:6379"}}));
   CHECK(co::registry{client, "cache:redis"}.list().value().instances.size() == 1);
-  CHECK(co::registry{client, "cache:rdis"}.list().value().instances.empty());
+  CHECK(co::registry{client, "cache:rdis"}.list().status() == call_status::not_found);
   CHECK(has_text(client.last_error(), "no port named rdis"));
   std::string two_ports = slice("three", "");
   at.apply(two_ports.insert(two_ports.find("[{") + 1, R"({"name": "web", "port": 80},)"));
@@ -198,7 +200,8 @@ TEST_CASE("kubernetes: names, limits, a deletion, and EndpointSlices", "[kuberne
 TEST_CASE("kubernetes: renewals cost a holder and a waiter no new connections", "[kubernetes]") {
   cluster const at;
   tcp_relay relay{at.proxy_port};
-  kubernetes_client const client{{.endpoints = relay.endpoint(), .events = {}}};
+  kubernetes_client const client{
+      {.endpoints = relay.endpoint(), .namespace_name = "default", .events = {}}};
   auto const held = co::mutex{client, "job", {.ttl = 3s}}.lock(patient()).value();
   pending<co::lock_guard> waiter;
   co::mutex{client, "job"}.lock({}, waiter.callback());

@@ -28,6 +28,10 @@ class connection final : private member_selector::observer {
   restore_detector& history() noexcept { return history_; }
   /// Before `run`.
   void supervise(coordination::detail::granted_claims_ptr const& claims) { claims_ = claims; }
+  /// For the loop's thread. A lease that has lost a key is abandoned.
+  void verify_claims_of(lease_id id) {
+    if (auto const claims = claims_.lock()) claims->verify(id);
+  }
 
   void run() {
     loop_.run([this] {
@@ -101,9 +105,10 @@ class connection final : private member_selector::observer {
   void on_login_failure(call_status status) override { calls_.fail_waiting(status); }
   void on_restore(std::string const& evidence) {
     errors_.report("the cluster was restored or replaced (" + evidence +
-                   "); earlier watches, leases and locks are lost (restore " +
+                   "); earlier watches, leases and locks are lost, and new locks wait for "
+                   "recovery_delay (restore " +
                    std::to_string(++restores_) + " for this client)");
-    if (auto const claims = claims_.lock()) claims->abandon_all();
+    if (auto const claims = claims_.lock()) claims->on_restore(options_.recovery_delay);
     watches_.on_restore();
   }
 

@@ -41,7 +41,10 @@ class remote_leases final : public synod::detail::lease_backend {
               [to = to_, id, done = std::move(then)](reply<lease_response> const& renewed) {
                 if (!renewed) return done(renewed.status());
                 bool const exists = renewed->ttl_seconds > 0;
-                if (exists && !to->history().is_stale(id)) return done(call_status::done);
+                if (exists && !to->history().is_stale(id)) {
+                  to->verify_claims_of(id);
+                  return done(call_status::done);
+                }
                 done(call_status::lease_expired);  // before its locks can pass to others
                 exists ? remote_leases{to}.revoke(id, {}, [](reply<void>) {})
                        : to->history().remove_lease(id);

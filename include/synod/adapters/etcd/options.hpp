@@ -47,6 +47,9 @@ struct etcd_options {
   std::size_t max_txn_operations = 128;
   /// Receives the reasons for failures, in the client's thread. Repetitions are omitted.
   std::function<void(std::string_view)> events = print_event;
+  /// After it has noticed a restore, the client takes no lock for this long, because a holder that
+  /// is cut off may still rely on one. At least the longest TTL of any client's locks.
+  clamped_duration recovery_delay = seconds(60);
 };
 
 }  // namespace synod::inline SYNOD_ABI

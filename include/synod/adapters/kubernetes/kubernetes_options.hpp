@@ -21,7 +21,7 @@ struct kubernetes_options {
   /// API servers of one cluster: "https://a:6443". Default: the cluster of this pod, with the
   /// token, authority and namespace in `service_account`.
   std::string endpoints{};
-  std::string namespace_name{};  ///< default: that of the pod, or with `endpoints`, "default"
+  std::string namespace_name{};  ///< required with `endpoints`; otherwise that of the pod
   std::string token{};
   std::string token_file{};          ///< instead of `token`; read again for each request
   std::optional<backend_tls> tls{};  ///< implied by `https://`

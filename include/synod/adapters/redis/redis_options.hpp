@@ -41,9 +41,9 @@ struct redis_options {
   /// A connection is replaced if connecting or the next response takes longer.
   clamped_duration response_timeout = seconds(2);
   /// After Redis may have lost data, and on first use of a prefix, no lock is granted for this
-  /// long, so that holders can reclaim theirs. Set it to the longest TTL, in all clients, to also
-  /// protect a holder that cannot reach Redis.
-  clamped_duration recovery_delay = seconds(1);
+  /// long, so that holders can reclaim theirs. Default: `max_ttl`. With less, a holder that cannot
+  /// reach Redis can overlap with the next one. With more, such TTLs are allowed too.
+  std::optional<clamped_duration> recovery_delay{};
   /// Limits unfinished calls, and separately leases and held or awaited locks.
   std::size_t max_calls = 100'000;
   /// Receives errors and recoveries in the client's thread. Must not block.
@@ -53,6 +53,11 @@ struct redis_options {
   std::function<std::unique_ptr<adapters::encrypted_stream>(std::string const& host,
                                                             std::string& error)>
       tls{};
+  /// A longer TTL is `invalid_ttl`. It must be the same in all clients that share `key_prefix`.
+  clamped_duration max_ttl = seconds(10);
+  /// Allows counters on a server that has no append-only file, or has replicas. They can then go
+  /// back, and return a number twice.
+  bool accepts_counter_loss = false;
 };
 
 }  // namespace synod::inline SYNOD_ABI

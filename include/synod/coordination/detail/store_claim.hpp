@@ -13,6 +13,7 @@
 #include <memory>
 #include <mutex>
 #include <optional>
+#include <set>
 #include <string>
 #include <utility>
 
@@ -37,9 +38,9 @@ inline std::string claim_suffix(lease_id id, std::uint64_t request) {
   return suffix;
 }
 
-/// The locks and registrations that a client holds. A restore can remove their keys while their
-/// leases still renew. The loss is reported by abandoning the lease. `remove` is thread-safe; the
-/// rest is for the client's thread.
+/// The locks and registrations that a client holds. A restore or an operator can remove their keys
+/// while their leases still renew. The loss is reported by abandoning the lease. `remove` is
+/// thread-safe; the rest is for the client's thread.
 class granted_claims : public std::enable_shared_from_this<granted_claims> {
  public:
   /// What a release specifies.
@@ -71,11 +72,22 @@ class granted_claims : public std::enable_shared_from_this<granted_claims> {
     });
   }
   void remove(claim_id const& id) { take(id); }
-  void abandon_all() {
+  /// Other clients may still hold locks that the restore has removed, for up to `delay`.
+  void on_restore(duration delay) {
+    if (SYNOD_MUTANT(etcd_restore_grants_locks, true, false))
+      grants_from_ = store_->clock().now() + delay;
     while (auto const first = after({})) abandon(first->id);
   }
-  /// Reads the keys, one at a time. Claims never reuse a key, so it only needs to exist.
-  void verify() { verify_after({}, ++round_); }
+  /// For how long no lock may be granted.
+  duration recovery_left() const { return grants_from_ - store_->clock().now(); }
+
+  /// Reads the keys, one at a time. Claims never reuse a key, so it only needs to have the lease.
+  void verify() { verify_after({}, 0, ++round_); }
+  /// Only those of this lease, unless the last such check is still in flight.
+  void verify(lease_id owner) {
+    if (SYNOD_MUTANT(etcd_holder_misses_deletion, verifying_.insert(owner.value).second, false))
+      verify_after({owner.value}, owner.value, 0);
+  }
 
  private:
   struct entry {
@@ -99,28 +111,33 @@ class granted_claims : public std::enable_shared_from_this<granted_claims> {
   void abandon(claim_id const& id) {
     if (auto const lost = take(id)) lost->owner.abandon();
   }
-  void verify_after(claim_id const& last, std::uint64_t round) {
+  /// `only` is a lease, or 0 for all of them; a later `round` then replaces this one.
+  void verify_after(claim_id const& last, std::uint64_t only, std::uint64_t round) {
     auto const next = after(last);
-    if (!next || round != round_) return;
+    if (!next || (only != 0 ? next->id.owner != only : round != round_))
+      return (void)verifying_.erase(only);
     store_->send(
-        store_calls::range{.keys = {next->key}, .count_only = true}, {no_timeout},
-        [self = shared_from_this(), last, id = next->id, round](reply<store_result> const& found) {
+        store_calls::range{.keys = {next->key}, .keys_only = true}, {no_timeout},
+        [=, self = shared_from_this(), id = next->id](reply<store_result> const& found) {
           if (found.status() == call_status::not_running) return;
-          if (found.status() == call_status::overloaded) return self->retry(last, round);
-          if (found && found->count == 0) self->abandon(id);
-          self->verify_after(id, round);
+          if (found.status() == call_status::overloaded) return self->retry(last, only, round);
+          if (found && (found->items.empty() || found->items.front().lease.value != id.owner))
+            self->abandon(id);
+          self->verify_after(id, only, round);
         });
   }
-  void retry(claim_id const& last, std::uint64_t round) {
+  void retry(claim_id const& last, std::uint64_t only, std::uint64_t round) {
     store_->clock().start_timer(store_->clock().now() + milliseconds(100),
-                                [self = shared_from_this(), last, round](bool is_due) {
-                                  if (is_due) self->verify_after(last, round);
+                                [=, self = shared_from_this()](bool is_due) {
+                                  if (is_due) self->verify_after(last, only, round);
                                 });
   }
 
   mvcc::backend_ptr store_;
   std::function<bool(lease_id)> is_stale_;
   std::uint64_t round_ = 0;
+  std::set<std::uint64_t> verifying_;  // leases
+  instant grants_from_;
   std::mutex mutex_;
   std::map<claim_id, std::shared_ptr<entry>> entries_;
 };
@@ -147,6 +164,7 @@ class store_claim : public std::enable_shared_from_this<store_claim> {
 
   std::string const& key() const noexcept { return put_.key; }
   std::int64_t revision() const noexcept { return revision_; }
+  duration recovery_left() const { return granted_->recovery_left(); }
   void note_queued(std::uint64_t request) const {
     if (owner_) synod::detail::lease_access::keeper_of(*owner_).note_queued(request);
   }

@@ -115,11 +115,18 @@ class store_locks final : public election_backend {
       // If the key went with its lease, the new put fails as `lease_expired`.
       bool const is_deleted = found.items.empty() || found.items.front().key != claim->key();
       if (SYNOD_MUTANT(deleted_waiter_gets_lock, is_deleted, false)) return enqueue();
-      if (found.items.size() <= 1) return claim->grant();
+      bool const is_first = found.items.size() <= 1;
+      if (is_first && claim->recovery_left() == duration{}) return claim->grant();
       if (!waits) return claim->withdraw(call_status::busy);
       claim->note_queued(request);
+      if (is_first) return await_recovery();
       claim->steps().await_event({found.items[1].key}, found.revision,
                                  [self = *this](watch_event const*) { self.check(); });
+    }
+    /// In short steps, each of which notices a cancellation.
+    void await_recovery() const {
+      if (claim->recovery_left() == duration{}) return check();
+      claim->steps().after(milliseconds(50), [self = *this] { self.await_recovery(); });
     }
   };
 

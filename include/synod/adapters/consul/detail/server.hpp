@@ -63,6 +63,10 @@ class consul_server final : public server_api {
       if (!response) co_return response.status();
       json const entries = parse_json(response->body);
       if (!entries.is_array()) co_return api_.reject(*response);
+      if (entries.empty() && response->is_filtered)
+        co_return api_.in.fail(call_status::permission_denied,
+                               "the token may not read the service " + call.service +
+                                   ", or its nodes; grant `read` on both");
       instance_list all = read_consul_instances(entries);
       bool const has_blocked =
           std::exchange(after, std::max(*response->index, std::uint64_t{1})) != 0;

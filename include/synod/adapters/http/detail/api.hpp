@@ -54,6 +54,7 @@ struct http_response {
   std::optional<std::uint64_t> index{};
   std::size_t endpoint = 0;
   bool was_repeated = false;
+  bool is_filtered = false;  ///< Consul has omitted results that the token may not read
 
   bool is_ok() const noexcept { return status / 100 == 2; }
 };
@@ -156,8 +157,12 @@ class http_api {
       if (was_sent != nullptr) *was_sent = copies > (status == call_status::unknown ? 0 : 1);
       if (status == call_status::done) {
         has_worked_ = true;
-        co_return http_response{transfer->status, std::move(transfer->response),
-                                to_number<std::uint64_t>(transfer->index), endpoint, copies > 1};
+        co_return http_response{transfer->status,
+                                std::move(transfer->response),
+                                to_number<std::uint64_t>(transfer->index),
+                                endpoint,
+                                copies > 1,
+                                transfer->filtered == "true"};
       }
       // A server that has just come back denies requests until it has loaded its roles.
       if (transfer->status == 403 && scope.now() < starting_until) continue;

@@ -164,7 +164,8 @@ class lease_objects {
     known.record = record;
     known.changed_at = now;
     known.expires = found.holder().empty() ? now : now + found.period();
-    if (!found.holder().empty()) known.period = found.period();
+    // A released Lease keeps the duration of its last holder, whom this client may not have seen.
+    if (!found.holder().empty() || known.period == duration{}) known.period = found.period();
   }
   void forget_old(instant now) {
     if (seen_.size() < next_sweep_) return;

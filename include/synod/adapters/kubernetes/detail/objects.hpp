@@ -50,7 +50,10 @@ inline http_settings kubernetes_settings(kubernetes_options const& options) {
 
 inline std::string kubernetes_namespace(kubernetes_options const& options) {
   std::string name = options.namespace_name;
-  if (name.empty() && !options.endpoints.empty()) name = "default";
+  if (name.empty() && !options.endpoints.empty())
+    throw service_error(
+        "namespace_name: required with endpoints, because locks of one name in different "
+        "namespaces do not exclude each other. Earlier releases used \"default\"");
   if (name.empty()) std::ifstream(options.service_account + "/namespace") >> std::setw(255) >> name;
   if (!is_object_name(name))
     throw service_error("namespace_name: not a valid name, here or in the folder service_account");

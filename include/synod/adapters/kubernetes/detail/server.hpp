@@ -74,7 +74,8 @@ class kubernetes_server final : public server_api {
         co_return api_.in.fail(all.status(),
                                "the Service has several ports; use SERVICE:PORT_NAME");
       if (!parts[1].empty() && has_only_other_ports(feed->slices(), parts[1]))
-        api_.in.errors.report("the Service " + parts[0] + " has no port named " + parts[1]);
+        co_return api_.in.fail(call_status::not_found,
+                               "the Service " + parts[0] + " has no port named " + parts[1]);
       if (all->version == call.known_version) continue;
       if (call.known_version) feeds_.park(api_.in.clock, call.service, all->version, feed);
       co_return all;

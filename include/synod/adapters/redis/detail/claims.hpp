@@ -39,7 +39,7 @@ class redis_claims {
   }
 
   void grant(duration ttl, call_options const& options, completion<lease_id> const& then) {
-    if (ttl == duration{}) return then(call_status::invalid_ttl);
+    if (ttl == duration{} || session_.is_too_long(ttl)) return then(call_status::invalid_ttl);
     if (session_.is_full() || session_.is_full(leases_.size()))
       return then(call_status::overloaded);
     lease_id const id{first_lease_ + lease_count_++};
@@ -255,7 +255,7 @@ class redis_claims {
   }
   void on_connected(redis_response const& hello) {
     unsubscribe();
-    for (std::size_t i = 3; i < hello.items.size(); ++i) forget(hello.items[i]);
+    for (std::size_t i = 4; i < hello.items.size(); ++i) forget(hello.items[i]);
     for (auto const& id : claim_ids()) poll(id);
   }
 

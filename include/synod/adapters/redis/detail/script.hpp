@@ -112,8 +112,16 @@ function operations.grant(lease, ttl)
   extend('l' .. lease, ttl)
   return {'done'}
 end
+-- False if a lock of the lease was removed by hand.
+local function has_its_locks(lease)
+  for _, entry in ipairs(list('c' .. lease, -1)) do
+    local claim = fetch(entry)
+    if not claim or claim.token ~= '0' and head_of(claim.queue) ~= entry:sub(2) then return false end
+  end
+  return true
+end
 function operations.renew(lease, ttl)
-  if not is_alive(lease) then return {'lease_expired'} end
+  if not is_alive(lease) or not has_its_locks(lease) then return {'lease_expired'} end
   return operations.grant(lease, ttl)
 end
 function operations.revoke(lease)
@@ -221,12 +229,35 @@ local function objection()
     end
   end
 end
+-- Why counters could go back here, unless the client accepts that.
+local function counter_risk(mode)
+  if mode == 'any' then return end
+  if not call('INFO', 'persistence'):find('aof_enabled:1', 1, true) then
+    return 'the server has no append-only file, so a counter can return a number twice after a restart; ' ..
+      'run CONFIG SET appendonly yes, or set accepts_counter_loss'
+  end
+  if mode == 'replicated' or not call('INFO', 'replication'):find('connected_slaves:0', 1, true) then
+    return 'the server has replicas or Sentinels, so a counter can return a number twice after a failover; ' ..
+      'use a single server, or set accepts_counter_loss'
+  end
+end
+-- No keys exist. Unless the server was flushed or promoted, it has held no lock since it started.
+local function first_delay(recovery_delay)
+  local used = call('INFO', 'commandstats')
+  if used:find('cmdstat_flush', 1, true) or used:find('cmdstat_swapdb', 1, true) or
+      not call('INFO', 'replication'):find('master_replid2:0+%s') then
+    return recovery_delay
+  end
+  local uptime = (call('INFO', 'server'):match('uptime_in_seconds:(%d+)') or 0) - 1
+  return math.min(recovery_delay, math.max(1e6, recovery_delay - uptime * 1e6))
+end
 -- Starts a connection, and shuts out the requests of the client's earlier ones.
-local function hello(recovery_delay, highest_seen)
+local function hello(recovery_delay, highest_seen, counter_mode)
   local server = call('INFO', 'server'):match('run_id:(%x+)') or ''
   local problem = objection()
   if problem then return {err = 'UNSUITABLE ' .. problem} end
   local last = math.max(number('last'), tonumber(highest_seen))
+  if last == 0 and call('EXISTS', unpack(KEYS)) == 0 then recovery_delay = first_delay(tonumber(recovery_delay)) end
   if not is_intact() then
     call('DEL', state, index, deadlines)
     call('ZADD', index, 0, '') -- so that an empty key differs from a lost one
@@ -239,10 +270,10 @@ local function hello(recovery_delay, highest_seen)
   end
   local session = fetch('s' .. client) or {created = next_number(), generation = 0}
   if session.generation > generation then return {err = 'NOSESSION a newer connection exists'} end
-  session.generation, session.epoch = generation, call('HGET', state, 'epoch')
+  session.generation, session.epoch, session.counter_mode = generation, call('HGET', state, 'epoch'), counter_mode
   store('s' .. client, session)
   extend('s' .. client, session_ttl)
-  return restore(8, {'done', session.created, session.epoch})
+  return restore(9, {'done', session.created, session.epoch, text(math.max(0, number('recovery') - now))})
 end
 
 -- Redis can reject only a script's first write (OOM, READONLY), so that one changes nothing. A
@@ -254,7 +285,7 @@ end
 
 local denied = not now and 'TIME' or operation == 'hello' and denied_command()
 if denied then return {err = 'NOPERM the user may not run ' .. denied .. ', or not on the keys of key_prefix'} end
-if operation == 'hello' then return rejection(false) or hello(unpack(ARGV, 6, 7)) end
+if operation == 'hello' then return rejection(false) or hello(unpack(ARGV, 6, 8)) end
 local session = is_intact() and fetch('s' .. client)
 if not session or session.generation ~= generation or session.epoch ~= call('HGET', state, 'epoch') then
   return {err = 'NOSESSION the session has expired or was lost'}
@@ -267,6 +298,8 @@ local record = 'r' .. client .. sequence
 local is_recorded = operation == 'add' or operation == 'erase' or operation == 'revoke'
 local earlier = is_recorded and list(record, 1)[1]
 if earlier then return cmsgpack.unpack(earlier:sub(#record + 1)) end
+local risk = (operation == 'add' or operation == 'get' or operation == 'erase') and counter_risk(session.counter_mode)
+if risk then return {'not_supported', risk} end
 local rejected = rejection(operation == 'add' or operation == 'grant' or
   operation == 'acquire' and not fetch('c' .. ARGV[6]))
 if rejected then return rejected end

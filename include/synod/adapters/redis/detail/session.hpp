@@ -116,6 +116,15 @@ class redis_session {
     return true;
   }
   bool is_full() { return is_full(requests_.size()); }
+  /// Reports it if a recovery would not outlast a lease with this TTL.
+  bool is_too_long(duration ttl) {
+    duration const longest = std::max<duration>(options.max_ttl, recovery_delay());
+    if (SYNOD_MUTANT(redis_ttl_is_unlimited, ttl <= longest, true)) return false;
+    report(
+        "a TTL of " + milliseconds_text(ttl) + " exceeds max_ttl (" + milliseconds_text(longest) +
+        "), so the lock could get a second holder after a restart; raise max_ttl in all clients");
+    return true;
+  }
   /// Later tokens and versions exceed this one, even if Redis loses it and its clock is behind.
   void observe(std::uint64_t issued) { highest_seen_ = std::max(highest_seen_, issued); }
 
@@ -135,6 +144,11 @@ class redis_session {
     subscription on_cancel{};
     std::uint64_t possible_executions = 0;  // attempts that Redis has not rejected
   };
+
+  static std::string milliseconds_text(duration span) {
+    return std::to_string(span.ns / milliseconds(1).ns) + " ms";
+  }
+  duration recovery_delay() const { return options.recovery_delay.value_or(options.max_ttl); }
 
   void connect() {
     ++generation_;
@@ -178,7 +192,11 @@ class redis_session {
   }
   void say_hello(std::string digest) {
     digest_ = std::move(digest);
-    redis_command hello{"hello", redis_time(options.recovery_delay), std::to_string(highest_seen_)};
+    char const* const counters = options.accepts_counter_loss ? "any"
+                                 : options.sentinel           ? "replicated"
+                                                              : "durable";
+    redis_command hello{"hello", redis_time(recovery_delay()), std::to_string(highest_seen_),
+                        counters};
     before_hello(hello);
     connection_->send(script_call(0, hello), [this](redis_response const& response) {
       if (accept(response)) resume(response);
@@ -188,6 +206,10 @@ class redis_session {
     if (!std::exchange(last_event_, {}).empty()) announce("connected");
     if (epoch_ != 0 && epoch_ != hello.number(2))
       announce("the server has restarted or lost data; counters have the values that it kept");
+    if (duration const left = microseconds(hello.number(3));
+        epoch_ != hello.number(2) && left > seconds(2))
+      announce("no lock is granted for " + milliseconds_text(left) +
+               ", because the server may have lost locks that are still held (recovery_delay)");
     epoch_ = hello.number(2);
     bool const is_new = std::exchange(created_, hello.number(1)) != hello.number(1);
     if (SYNOD_MUTANT(redis_resends_without_session, is_new, false)) fail_unresolvable();
@@ -241,6 +263,7 @@ class redis_session {
                status == call_status::done) {
       finish(sequence, response);
     } else {
+      if (status == call_status::not_supported) report(response.text(1));
       status == call_status::not_understood ? fail(sequence, status) : finish(sequence, status);
     }
     // After an error the pipeline drains first, so that no outcome is left open needlessly.

@@ -62,6 +62,7 @@ inline call_status redis_script_status(std::string_view name) noexcept {
   if (name == "busy") return call_status::busy;
   if (name == "conflict") return call_status::conflict;
   if (name == "overflow") return call_status::overflow;
+  if (name == "not_supported") return call_status::not_supported;
   if (name == "lease_expired") return call_status::lease_expired;
   return call_status::not_understood;
 }
