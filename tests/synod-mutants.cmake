@@ -113,6 +113,7 @@ if(TEST proxy)
 endif()
 synod_mutants(NAME coordination MUTANTS
   queue_reuses_offsets leases_outlive_their_era
+  lock_ttl_is_unlimited new_era_grants_locks old_backup_grants_locks
   forced_holder_keeps_its_lease greedy_client_blocks_others idle_handle_keeps_renewing outage_ends_the_wait
   outage_unlists_instances queue_drops_in_flight queue_groups_are_free queue_ignores_delay
   queue_drops_before_due queue_retries_at_once queue_retries_whole_batches
@@ -137,7 +138,8 @@ if(TEST backends)
   synod_mutants(NAME backends MUTANTS
     claims_share_a_key deleted_waiter_gets_lock late_claim_is_accepted lost_addition_is_repeated
     nested_names_share_a_lock etcd_pages_read_latest etcd_repeats_lost_write etcd_watch_resumes_late
-    etcd_ignores_restore
+    etcd_ignores_restore etcd_holder_misses_deletion etcd_restore_grants_locks
+    redis_ttl_is_unlimited suspension_stops_leases
     redis_never_reclaims redis_resends_as_new redis_resends_without_session redis_waiter_never_withdraws)
   set_property(TEST backends.mutants APPEND PROPERTY LABELS extra)
 endif()

@@ -28,7 +28,7 @@ void fail(std::string const& what, synod::call_status why, int exit_code) {
   using enum synod::call_status;
   std::map<synod::call_status, char const*> const in_our_terms{
       {invalid_argument, "a name is empty, or a value is out of range"},
-      {invalid_ttl, "--ttl is zero, or above the limit leases.max_ttl_ms"},
+      {invalid_ttl, "--ttl is zero, or above the limit locks.max_ttl_ms or leases.max_ttl_ms"},
       {name_too_long, "a name is too long; see max_name_bytes in `synodctl limits`"},
       {unknown_limit, "no such limit; `synodctl limits` lists them"},
       {limit_out_of_range, "the value is out of range; `synodctl limits` shows the ranges"},

@@ -48,7 +48,7 @@ TEST_CASE("a client that exits leaves no lease behind", "[exit_keeps_leases]") {
   std::optional<call_status> waited;
   {
     synod::client<co::machine> cluster{nodes.client_of(1)};
-    co::mutex const lock{cluster, "m", {.ttl = 1h}};
+    co::mutex const lock{cluster, "m", {.ttl = 60s}};
     outlives = lock.lock().value();
     lock.lock({}, [&](synod::reply<co::lock_guard> const& got) { waited = got.status(); });
     REQUIRE(co::queue{cluster, {.ttl = 1h}}.consumer("t", "g").receive());
@@ -66,7 +66,7 @@ TEST_CASE("a client in the user's loop sends its revocations when it stops") {
   boost::asio::io_context loop;
   std::optional<synod::reply<co::lock_guard>> guard;
   synod::client<co::machine> cluster{loop, nodes.client_of(1)};
-  co::mutex{cluster, "m", {.ttl = 1h}}.lock(
+  co::mutex{cluster, "m", {.ttl = 60s}}.lock(
       {}, [&](synod::reply<co::lock_guard> got) { guard.emplace(std::move(got)); });
   while (!guard) loop.run_one();
   cluster.stop();

@@ -171,7 +171,7 @@ TEMPLATE_TEST_CASE("admin: only its creator or an administrator ends a lease or 
     return locks_of<TestType>(probe).call(synod::revoke_lease{early}).status() ==
            call_status::permission_denied;
   }));
-  synod::lease_id const lease = holder.call(synod::grant_lease{synod::seconds(600)}).value();
+  synod::lease_id const lease = holder.call(synod::grant_lease{synod::seconds(60)}).value();
   co::fencing_token const token{"m", *holder.call(co::lock_calls::acquire{lease, 1, "m"}).value()};
 
   auto& stranger = locks_of<TestType>(other);

@@ -13,7 +13,7 @@ TEST_CASE("atomic: any rejection leaves all parts unchanged",
   using co::store_calls::put;
   using synod::call_status;
   synod::local_cluster<co::machine_with<rooms::room>> cluster{3};
-  auto const owner = cluster.lease(std::chrono::hours(1)).value();
+  auto const owner = cluster.lease(std::chrono::minutes(1)).value();
   REQUIRE(owner.call(rooms::enter{}));
   co::queue const queues{cluster, {.lease = owner}};
   REQUIRE(queues.configure("out", {.max_messages = 1}));

@@ -40,6 +40,7 @@ TEST_CASE("each rejection names its limit, and raising that works") {
   auto const lease = cluster.call(grant).value();
   follow("leases", "max_leases", grant);
   follow("leases", "max_ttl_ms", grant);
+  follow("locks", "max_ttl_ms", co::lock_calls::acquire{lease, 5, "e"});
   follow("locks", "max_name_bytes", co::lock_calls::acquire{lease, 1, "aa"});
   follow("locks", "max_waiters", co::lock_calls::acquire{lease, 2, "b"});
   follow("locks", "max_value_bytes",
@@ -86,7 +87,7 @@ TEST_CASE("a bad change of a limit changes nothing") {
 TEST_CASE("data stays usable with every limit at its minimum") {
   synod::local_cluster<co::machine> three;
   cluster_type& cluster = three;
-  auto const lease = cluster.call(synod::grant_lease{synod::hours(1)}).value();
+  auto const lease = cluster.call(synod::grant_lease{synod::seconds(60)}).value();
   for (std::uint64_t request = 0; std::string const name : {"first", "second"}) {
     produce(cluster, name);
     REQUIRE(cluster.call(co::counter_calls::add{name}));

@@ -110,7 +110,8 @@ constexpr char const* name_of(call_status status) noexcept {
     case call_status::too_many_leases:
       return "not done: too many leases; raise leases.max_leases with set_limit";
     case call_status::invalid_ttl:
-      return "not done: the TTL is zero or too long; raise leases.max_ttl_ms with set_limit";
+      return "not done: the TTL is zero or too long; raise locks.max_ttl_ms or "
+             "leases.max_ttl_ms with set_limit";
     case call_status::invalid_argument:
       return "not done: an argument is empty, out of range or contradicts another; set_limit "
              "raises ranges such as locks.max_lock_delay_ms and services.max_weight";

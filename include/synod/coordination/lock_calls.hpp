@@ -64,6 +64,7 @@ struct withdraw {
   std::uint64_t request = 0;
 };
 /// Returns the token's value, or nothing if the request waits. Repeating it changes nothing.
+/// `invalid_ttl` if the lease's TTL exceeds the machine's `max_ttl`.
 struct acquire {
   using wait_query = await_grant;
   using withdraw_command = withdraw;

@@ -18,7 +18,8 @@
 namespace synod::inline SYNOD_ABI::coordination {
 
 struct lock_options {
-  /// Of the lease that the handle obtains: how long a dead holder keeps the lock.
+  /// Of the lease that the handle obtains: how long a dead holder keeps the lock. At most the
+  /// machine's `max_ttl`, which also applies to `lease`.
   clamped_duration ttl = seconds(10);
   /// Use this lease instead. It is not replaced when it is lost.
   std::optional<synod::lease> lease{};

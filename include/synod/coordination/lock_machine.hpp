@@ -48,6 +48,13 @@ struct lock_usage {
   std::uint64_t last_granted = 0;  ///< claims with greater tokens are waiting
 };
 
+/// The wait for the holders that a restore or a forced recovery may have forgotten.
+struct lock_recovery {
+  std::uint64_t era_floor = 0;     ///< of the last era that has had one
+  std::optional<instant> began{};  ///< empty once the waiters have been granted
+  duration length{};               ///< a higher `max_ttl` extends it
+};
+
 }  // namespace detail
 
 /// Every lock is a FIFO semaphore that exists while it has claims. A claim gets its token when it
@@ -60,7 +67,8 @@ struct lock_machine {
                    lock_calls::check_token, lock_calls::list_claims, lock_calls::force_release>;
   using claim_key = std::pair<std::string, std::uint64_t>;  ///< name and token
   static constexpr bool snapshot_by_copy = true;
-  static constexpr std::uint32_t version = 1;
+  /// 2: `max_ttl`, and the wait in a new era.
+  static constexpr std::uint32_t version = 2;
   static constexpr std::size_t synod_released_members = 9;
   static constexpr std::size_t synod_released_calls = 7;
 
@@ -75,6 +83,11 @@ struct lock_machine {
   cow_map<std::pair<std::uint64_t, std::uint64_t>, claim_key> by_request{};   ///< lease, request
   cow_map<std::pair<std::uint64_t, std::uint64_t>, claim_key> by_deadline{};  ///< time, token
   cow_map<std::uint64_t, detail::claim_note> notes{};                         ///< by token
+
+  /// Of the lease of a request. A new era grants no lock for this long.
+  duration max_ttl = seconds(60);
+  std::uint8_t awaits_holders = 0;  ///< listed as a limit, so that `set_limit` can end that wait
+  detail::lock_recovery recovery{};
 
   /// Whether the token belongs to a current holder, exclusive or shared.
   SYNOD_LAZY bool is_current(fencing_token const& token) const;
@@ -119,6 +132,8 @@ struct lock_machine {
     to.add("locks", "Locks and elections that are in use.", locks.size());
     to.add("lock_holders", "Holders of locks.", holding);
     to.add("lock_waiters", "Requests that wait for a lock.", waiting);
+    to.add("locks_await_holders", "1 while no lock is granted after a restore or a recovery.",
+           std::uint64_t{is_paused()});
   }
 
   SYNOD_LAZY void lease_ended(context const& in, lease_id ended);
@@ -127,12 +142,20 @@ struct lock_machine {
 
   SYNOD_LAZY void visit_limits(limit_visitor const& visit);
   SYNOD_LAZY void era_began(context const& in, era const& begun);
+  /// Begins the wait of an era that began under version 1, unless a lock has been requested since.
+  SYNOD_LAZY void synod_catch_up(context const& in, era const& current);
 
  private:
   using phase = detail::lock_phase;
   static constexpr std::size_t max_owner_bytes = 256;  // of each text
   static constexpr wake_key waiters{"synod.lock.waiters"};
   static constexpr wake_key observers{"synod.lock.observers"};
+
+  bool is_paused() const noexcept { return awaits_holders != 0 && recovery.began; }
+  SYNOD_LAZY void pause(context const& in, era const& begun);
+  /// Needs `recovery.began`.
+  SYNOD_LAZY instant end_of_pause() const;
+  SYNOD_LAZY void resume(context const& in);
 
   SYNOD_LAZY fallible<> validate(lock_calls::acquire const& call) const;
   SYNOD_LAZY detail::lock_claim const& claim_at(claim_key const& key) const;

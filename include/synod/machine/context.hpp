@@ -50,12 +50,17 @@ struct lease_lookup {
   bool (*contains)(void const* table, lease_id);
   instant (*stop_renewals)(void const* table, lease_id) = nullptr;  // only for commands
   std::uint64_t (*owner_of)(void const* table, lease_id) = nullptr;
+  duration (*ttl_of)(void const* table, lease_id) = nullptr;
 };
 
 // Set only while a machine executes. They are not members of `context`, because machines may store
 // and encode a context, and queries have none.
 SYNOD_SHARED inline thread_local wake_sink* current_wake_sink = nullptr;
 SYNOD_SHARED inline thread_local lease_lookup const* current_leases = nullptr;
+/// Zero if the lease has ended, or a test calls `apply` directly.
+inline duration ttl_of(lease_id id) {
+  return current_leases != nullptr ? current_leases->ttl_of(current_leases->table, id) : duration{};
+}
 /// Where a query that is woken can resume: nothing that it waits for changed before `position`.
 struct wake_mark {
   void const* source = nullptr;  ///< the object that defines the position; null: none

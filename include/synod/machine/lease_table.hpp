@@ -83,6 +83,8 @@ struct lease_table {
   SYNOD_LAZY bool contains(lease_id id) const;
   /// 0 if the lease has none, or has ended.
   SYNOD_LAZY std::uint64_t owner_of(lease_id id) const;
+  /// Zero if the lease has ended.
+  SYNOD_LAZY duration ttl_of(lease_id id) const;
   bool synod_is_administrative(revoke_lease const& request, auto const& is_foreign) const {
     return is_foreign(request.id);
   }

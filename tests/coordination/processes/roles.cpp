@@ -134,6 +134,7 @@ void threads(connection& cluster) {
 
 // Outlives a restore. The first line of input follows the backup, and the second the restore.
 void survivor(connection& cluster) {
+  stored_state::allow_long_ttls(cluster);
   auto const owner = cluster.lease(1h).value();
   co::queue const queues{cluster, {.lease = owner}};
   co::store const data{cluster};
@@ -163,6 +164,7 @@ void survivor(connection& cluster) {
 
 // Leaves state of every kind, before and after a snapshot, as in the fixture coordination-1.
 [[noreturn]] void fill(connection& cluster) {
+  stored_state::allow_long_ttls(cluster);
   auto const owner = cluster.lease(1000h).value();
   co::queue const queues{cluster, {.lease = owner}};
   for (std::string const name : {"snapshot", "log"}) {

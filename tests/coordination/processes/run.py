@@ -196,7 +196,9 @@ class Coordination(unittest.TestCase):
         subprocess.run([PROGRAM, "restore", "7", f"7={peers}", backup, data], check=True)
         self.spawn("node", "7", f"7={peers}", self.servers, data)
         self.check_stored(release, "contents")
-        for name, value in numbers(self.output("numbers")).items():
+        issued = numbers(self.output("numbers"))
+        self.assertEqual(issued.pop("waited", 0), 1, "the first lock waits for forgotten holders")
+        for name, value in issued.items():
             self.assertGreaterEqual(value, NEXT_NUMBERS[name], name)
 
     def test_protocol_9_keeps_its_limits_and_offsets(self):
@@ -224,6 +226,7 @@ class Coordination(unittest.TestCase):
         for n, backup in enumerate(("used", "used", "empty")):
             self.restore(f"{self.data}/{backup}", f"restored-{n}")
             before, issued = issued, numbers(self.output("numbers"))
+            self.assertIn("waited", issued)
             for name in NEXT_NUMBERS:
                 self.assertGreater(issued[name], before[name], name)
 

@@ -2,9 +2,11 @@
 // Roles that print and continue the state of tests/compatibility/fixtures/write_coordination.cpp.
 #pragma once
 
+#include <chrono>
 #include <cstdint>
 #include <iostream>
 #include <string>
+#include <thread>
 
 #include "synod/client.hpp"
 #include "synod/coordination/machine.hpp"
@@ -22,6 +24,12 @@ inline constexpr char const* places[] = {"snapshot", "log"};
 void print(auto const& first, auto const&... words) {
   std::cout << first;
   ((std::cout << ' ' << words), ...) << '\n';
+}
+
+/// Waits for the end of an upgrade.
+inline void allow_long_ttls(connection& cluster) {
+  while (!synod::set_limit(cluster, "locks.max_ttl_ms", synod::hours(2000).ns / 1'000'000))
+    std::this_thread::sleep_for(std::chrono::milliseconds(20));
 }
 
 inline synod::lease_id holder_of(connection& cluster, std::string const& place) {
@@ -87,9 +95,13 @@ inline void history(connection& cluster) {
 
 /// Prints a new number of each kind. This fences a producer that `resume` needs.
 inline void numbers(connection& cluster) {
-  synod::lease_id const lease = cluster.call(synod::grant_lease{synod::hours(1)}).value();
+  synod::lease_id const lease = cluster.call(synod::grant_lease{synod::seconds(60)}).value();
   cluster.call(co::registry_calls::add{lease, 1, "new", {"address"}}).value();
-  print("token", cluster.call(locks::acquire{lease, 1, "new"}).value().value());
+  if (!cluster.call(locks::acquire{lease, 1, "new"}).value()) {
+    print("waited", 1);
+    synod::set_limit(cluster, "locks.awaits_holders", 0).value();
+  }
+  print("token", cluster.call(locks::await_grant{lease, 1}).value());
   print("revision", cluster.call(store::put{"new", "", lease}).value().revision);
   print("offset", cluster.call(queues::settle{.produce = {{"log", "", "new"}}}).value().at(0));
   print("epoch", cluster.call(queues::open_producer{"log"}).value().epoch);
@@ -117,6 +129,7 @@ inline void resume_queues(connection& cluster, std::string const& place, std::ui
 
 /// Shows the state that no query returns: producers, waiters, permits and what leases own.
 inline void resume(connection& cluster) {
+  allow_long_ttls(cluster);
   for (std::uint64_t epoch = 0; std::string const place : places) {
     resume_queues(cluster, place, epoch += 2);
     for (std::uint32_t const permits : {2U, 1U}) {

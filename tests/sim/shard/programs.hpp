@@ -29,7 +29,7 @@ struct coordinated_bank {
   part<ledger> accounts{};
   part<lease_table> leases{};
   part<coordination::store_machine> store{};
-  part<coordination::lock_machine> locks{};
+  part<coordination::lock_machine> locks{{.max_ttl = seconds(5)}};
   part<coordination::queue_machine> queues{};
   part<coordination::counter_machine> counters{};
   part<coordination::registry_machine> services{};

@@ -4,6 +4,9 @@
 
 #include "synod/base/detail/suspend_macros.inc"
 
+#include <algorithm>
+#include <vector>
+
 #include "synod/coordination/lock_machine.hpp"
 
 namespace synod::inline SYNOD_ABI::coordination {
@@ -23,7 +26,10 @@ SYNOD_LAZY_INLINE fallible<std::optional<std::uint64_t>> lock_machine::apply(
       return call_status::already_exists;
     return token_if_granted(key);
   }
-  bool const waits = must_wait(call);
+  if (SYNOD_MUTANT(lock_ttl_is_unlimited, in.version >= 2, false) &&
+      synod::detail::ttl_of(call.lease) > max_ttl)
+    return call_status::invalid_ttl;
+  bool const waits = is_paused() || must_wait(call);
   if (waits && call.max_wait == duration{}) return call_status::busy;
   if (!detail::lease_has_room(in, claims.size(), max_waiters, by_request, call.lease))
     return call_status::too_many_waiters;
@@ -126,13 +132,39 @@ SYNOD_LAZY_INLINE void lock_machine::lease_ended(context const& in, lease_id end
 }
 
 SYNOD_LAZY_INLINE std::optional<instant> lock_machine::next_deadline() const {
-  if (by_deadline.empty()) return std::nullopt;
-  return instant{by_deadline.begin()->first.first};
+  std::optional<instant> first;
+  if (!by_deadline.empty()) first = instant{by_deadline.begin()->first.first};
+  if (recovery.began && (!first || end_of_pause() < *first)) first = end_of_pause();
+  return first;
 }
 
 SYNOD_LAZY_INLINE void lock_machine::expire(context const& in) {
-  while (!by_deadline.empty() && *next_deadline() <= in.now)
+  while (!by_deadline.empty() && by_deadline.begin()->first.first <= in.now.ns)
     remove(in, claim_key{by_deadline.begin()->second});
+  if (recovery.began && end_of_pause() <= in.now) resume(in);
+}
+
+SYNOD_LAZY_INLINE void lock_machine::pause(context const& in, era const& begun) {
+  duration length = is_paused() ? std::max(max_ttl, recovery.length) : max_ttl;
+  // These may date from a higher `max_ttl`, or from version 1.
+  for (auto const& [key, claim] : claims) {
+    instant const end = in.now + synod::detail::ttl_of(claim.lease) + claim.lock_delay;
+    length = std::max(length, end - in.now);
+  }
+  awaits_holders = SYNOD_MUTANT(new_era_grants_locks, true, false) ? 1 : 0;
+  recovery = {begun.floor, in.now, length};
+}
+
+SYNOD_LAZY_INLINE instant lock_machine::end_of_pause() const {
+  return *recovery.began + (is_paused() ? std::max(max_ttl, recovery.length) : duration{});
+}
+
+SYNOD_LAZY_INLINE void lock_machine::resume(context const& in) {
+  awaits_holders = 0;
+  recovery.began.reset();
+  std::vector<std::string> names;  // a grant changes `locks`
+  for (auto const& each : locks) names.push_back(each.first);
+  for (std::string const& name : names) grant_waiters(in, name);
 }
 
 SYNOD_LAZY_INLINE fallible<> lock_machine::validate(lock_calls::acquire const& call) const {
@@ -226,6 +258,7 @@ SYNOD_LAZY_INLINE void lock_machine::grant(context const& in, claim_key const& k
 }
 
 SYNOD_LAZY_INLINE void lock_machine::grant_waiters(context const& in, std::string const& name) {
+  if (is_paused()) return;
   while (auto const* next = claim_after(name, locks[name].last_granted)) {
     detail::lock_claim const& claim = next->second;
     bool const is_live = in.has_lease(claim.lease) && (!claim.deadline || in.now < *claim.deadline);
@@ -266,10 +299,18 @@ SYNOD_LAZY_INLINE void lock_machine::visit_limits(limit_visitor const& visit) {
   visit("locks.max_name_bytes", max_name_bytes, 1, 16'384);
   visit("locks.max_value_bytes", max_value_bytes, 0, 1'000'000);
   visit("locks.max_lock_delay_ms", max_lock_delay, 0);
+  visit("locks.max_ttl_ms", max_ttl);
+  visit("locks.awaits_holders", awaits_holders, 0, awaits_holders);
 }
 
-SYNOD_LAZY_INLINE void lock_machine::era_began(context const&, era const& begun) {
+SYNOD_LAZY_INLINE void lock_machine::era_began(context const& in, era const& begun) {
   last_token = begun.advance(last_token);
+  if (in.version >= 2) pause(in, begun);
+}
+
+SYNOD_LAZY_INLINE void lock_machine::synod_catch_up(context const& in, era const& current) {
+  bool const is_due = recovery.era_floor != current.floor && last_token == current.floor;
+  if (in.version >= 2 && SYNOD_MUTANT(old_backup_grants_locks, is_due, false)) pause(in, current);
 }
 
 }  // namespace synod::inline SYNOD_ABI::coordination

@@ -74,9 +74,8 @@ class lease_scope {
           [](void const* all, lease_id id) {
             return const_cast<Table*>(static_cast<Table const*>(all))->stop_renewals(id);
           },
-          [](void const* all, lease_id id) {
-            return static_cast<Table const*>(all)->owner_of(id);
-          }};
+          [](void const* all, lease_id id) { return static_cast<Table const*>(all)->owner_of(id); },
+          [](void const* all, lease_id id) { return static_cast<Table const*>(all)->ttl_of(id); }};
       current_leases = &lookup_;
     });
   }
@@ -212,16 +211,19 @@ void run_era_hooks(Machine& machine, context const& in, era const& begun) {
   detail::run_lease_hooks(machine, in);
 }
 /// A lost history may have had the parts that come into force now, and issued their first numbers.
+/// A part whose `version` may have risen applies its new rules to the era in `synod_catch_up`.
 template <class Machine>
 void catch_up_with_era(Machine& machine, context const& in, std::uint32_t added_parts) {
-  if (current_command == nullptr || current_command->era_floor == 0 || in.index == log_index{} ||
-      SYNOD_MUTANT(late_parts_miss_the_era, added_parts == 0, true))
+  if (current_command == nullptr || current_command->era_floor == 0 || in.index == log_index{})
     return;
+  era const current{current_command->era_floor};
   lease_scope const scope{machine};
   for_each_part(machine, [&](auto& one) {
-    if ((added_parts & 1) != 0 && one.version)
-      detail::begin_era_in(one.state, {in.index, in.now, {}, *one.version},
-                           {current_command->era_floor});
+    context const own{in.index, in.now, {}, one.version.value_or(0)};
+    if (SYNOD_MUTANT(late_parts_miss_the_era, (added_parts & 1) != 0, false))
+      detail::begin_era_in(one.state, own, current);
+    if constexpr (requires { one.state.synod_catch_up(own, current); })
+      one.state.synod_catch_up(own, current);
     added_parts >>= 1;
   });
 }

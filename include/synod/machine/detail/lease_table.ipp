@@ -15,6 +15,11 @@ SYNOD_LAZY_INLINE std::uint64_t lease_table::owner_of(lease_id id) const {
   return found != owners.end() ? found->second : 0;
 }
 
+SYNOD_LAZY_INLINE duration lease_table::ttl_of(lease_id id) const {
+  auto const found = live.find(id);
+  return found != live.end() ? found->second.ttl : duration{};
+}
+
 SYNOD_LAZY_INLINE instant lease_table::stop_renewals(lease_id id) {
   instant const deadline = live.find(id)->second.deadline;
   by_deadline[{deadline.ns, id.value}] = false;

@@ -22,7 +22,10 @@ class initial_state_check {
     requires requires { typename Sessions::history_access; }
   explicit initial_state_check(Sessions const& initial)
       : hash_(machine::detail::hash_initial_state(initial.inner())) {
-    synod::detail::read_limits(initial, [this](auto const& one) { limits_[one.name] = one.value; });
+    synod::detail::read_limits(initial, [this](auto const& one) {
+      // Otherwise it is no setting: only the state machine raises it, as `locks.awaits_holders`.
+      if (one.maximum != 0) limits_[one.name] = one.value;
+    });
   }
 
   /// One warning for each difference.
