@@ -12,8 +12,7 @@ enum class flag_use : std::uint8_t {
   translated,   ///< by `etcd_flags.cpp`
   renamed,      ///< to the native option in `text`
   tuning,       ///< ignored with a warning
-  unsupported,  ///< rejected as a flag, with `text` as the advice; a variable only causes a warning
-  security,     ///< like `unsupported`, but its variable is rejected too
+  unsupported,  ///< rejected, also as a variable, with `text` as the advice
 };
 
 struct etcd_flag {
@@ -108,29 +107,29 @@ inline constexpr auto etcd_flags = std::to_array<etcd_flag>({
     {"discovery-endpoints", flag_use::unsupported, false, "use --initial-cluster"},
     {"listen-client-http-urls", flag_use::unsupported, false, "--listen-client-urls serves HTTP too"},
     {"cors", flag_use::unsupported, false, "no CORS headers are sent", "*"},
-    {"config-file", flag_use::security, false, "give its settings as flags or ETCD_* variables"},
-    {"auto-tls", flag_use::security, true, "use --cert-file and --key-file"},
-    {"peer-auto-tls", flag_use::security, true, "use --peer-cert-file, --peer-key-file and --peer-trusted-ca-file"},
-    {"ca-file", flag_use::security, false, "use --trusted-ca-file"},
-    {"peer-ca-file", flag_use::security, false, "use --peer-trusted-ca-file"},
-    {"client-cert-file", flag_use::security, false, "use --cert-file"},
-    {"client-key-file", flag_use::security, false, "use --key-file"},
-    {"peer-client-cert-file", flag_use::security, false, "--peer-cert-file serves both directions"},
-    {"peer-client-key-file", flag_use::security, false, "--peer-key-file serves both directions"},
-    {"client-crl-file", flag_use::security, false, "revocation lists are not read; replace the authority"},
-    {"peer-crl-file", flag_use::security, false, "revocation lists are not read; replace the authority"},
-    {"client-cert-allowed-hostname", flag_use::security, false, "give the clients an authority of their own"},
-    {"peer-cert-allowed-cn", flag_use::security, false, "give the peers an authority of their own"},
-    {"peer-cert-allowed-hostname", flag_use::security, false, "give the peers an authority of their own"},
+    {"config-file", flag_use::unsupported, false, "give its settings as flags or ETCD_* variables"},
+    {"auto-tls", flag_use::unsupported, true, "use --cert-file and --key-file"},
+    {"peer-auto-tls", flag_use::unsupported, true, "use --peer-cert-file, --peer-key-file and --peer-trusted-ca-file"},
+    {"ca-file", flag_use::unsupported, false, "use --trusted-ca-file"},
+    {"peer-ca-file", flag_use::unsupported, false, "use --peer-trusted-ca-file"},
+    {"client-cert-file", flag_use::unsupported, false, "use --cert-file"},
+    {"client-key-file", flag_use::unsupported, false, "use --key-file"},
+    {"peer-client-cert-file", flag_use::unsupported, false, "--peer-cert-file serves both directions"},
+    {"peer-client-key-file", flag_use::unsupported, false, "--peer-key-file serves both directions"},
+    {"client-crl-file", flag_use::unsupported, false, "revocation lists are not read; replace the authority"},
+    {"peer-crl-file", flag_use::unsupported, false, "revocation lists are not read; replace the authority"},
+    {"client-cert-allowed-hostname", flag_use::unsupported, false, "give the clients an authority of their own"},
+    {"peer-cert-allowed-cn", flag_use::unsupported, false, "give the peers an authority of their own"},
+    {"peer-cert-allowed-hostname", flag_use::unsupported, false, "give the peers an authority of their own"},
     {"peer-skip-client-san-verification", flag_use::tuning, true},
-    {"cipher-suites", flag_use::security, false, "TLS 1.2 always uses ECDHE with AES-GCM or ChaCha20"},
-    {"tls-min-version", flag_use::security, false, "clients may use TLS 1.2 and 1.3", "TLS1.2"},
-    {"tls-max-version", flag_use::security, false, "clients may use TLS 1.2 and 1.3", "TLS1.3"},
-    {"host-whitelist", flag_use::security, false, "require client certificates instead", "*"},
-    {"auth-token", flag_use::security, false, "there are no users; use client certificates", "simple"},
-    {"auth-token-ttl", flag_use::security, false, "there are no users; use client certificates", "300"},
-    {"bcrypt-cost", flag_use::security, false, "there are no users; use client certificates", "10"},
-    {"root-password", flag_use::security, false, "there are no users; use client certificates"},
+    {"cipher-suites", flag_use::unsupported, false, "TLS 1.2 always uses ECDHE with AES-GCM or ChaCha20"},
+    {"tls-min-version", flag_use::unsupported, false, "clients may use TLS 1.2 and 1.3", "TLS1.2"},
+    {"tls-max-version", flag_use::unsupported, false, "clients may use TLS 1.2 and 1.3", "TLS1.3"},
+    {"host-whitelist", flag_use::unsupported, false, "require client certificates instead", "*"},
+    {"auth-token", flag_use::unsupported, false, "there are no users; use client certificates", "simple"},
+    {"auth-token-ttl", flag_use::unsupported, false, "there are no users; use client certificates", "300"},
+    {"bcrypt-cost", flag_use::unsupported, false, "there are no users; use client certificates", "10"},
+    {"root-password", flag_use::unsupported, false, "there are no users; use client certificates"},
 });
 // clang-format on
 

@@ -181,9 +181,7 @@ class flag_translator {
     }
     if (given.value.empty() || given.value == flag.harmless || (flag.is_switch && !given.is_true()))
       return;
-    std::string const why = "not supported; " + std::string{flag.text};
-    if (!given.is_variable || flag.use == flag_use::security) given.reject(why);
-    ignore(given, why);
+    given.reject("not supported; " + std::string{flag.text});
   }
 
   /// The first of these that is given.
@@ -253,8 +251,7 @@ class flag_translator {
     if (auto const* const state = find("initial-cluster-state");
         state != nullptr && state->value != "new") {
       if (state->value != "existing") state->reject("expected new or existing");
-      if (!is_native("--join") && list_in(value_of("initial-cluster")).size() > 1)
-        native_.emplace_back("--join");
+      into_.existing_by = state->source;
     }
     if (!is_etcd_style) {
       for (std::string_view const each :

@@ -26,7 +26,8 @@ struct etcd_setup {
   std::optional<synod::backend_tls> client_tls;
   bool clients_share_peer_tls = true;
   std::string advertised_urls;
-  std::string name;  ///< empty with --id
+  std::string name;         ///< empty with --id
+  std::string existing_by;  ///< the flag or variable that says `existing`, if any
   std::vector<std::string> warnings;
 };
 

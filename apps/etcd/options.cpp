@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <charconv>
 #include <chrono>
+#include <filesystem>
 #include <iostream>
 #include <string_view>
 #include <utility>
@@ -77,6 +78,18 @@ void describe_limits(synod_daemon::node_flags& flags, etcd_options& o) {
   flags.shares_memory("--max-response-mib", s.max_response_mib, {8U << 20, 20}, 1U << 20);
 }
 
+/// `existing` never bootstraps: an empty directory needs another member to join.
+std::string join_existing(etcd_options& options) {
+  if (options.setup.existing_by.empty() || options.recovers()) return "";
+  options.bootstrap = synod::bootstrap_policy::never;
+  options.joins = options.joins || options.peers.size() > 1;
+  std::error_code unknown;
+  if (options.joins || std::filesystem::exists(options.data + "/log", unknown)) return "";
+  return options.setup.existing_by + ": is 'existing', but " + options.data +
+         " has no data and no other member is listed, so this node would serve an empty store. "
+         "Check --data-dir, list the members in --initial-cluster, or say 'new' for a new cluster";
+}
+
 }  // namespace
 
 std::optional<synod_daemon::exit_code> parse_options(int count, char const* const* words,
@@ -129,6 +142,7 @@ std::optional<synod_daemon::exit_code> parse_options(int count, char const* cons
         if (!read_revision(min_revision, into.min_revision))
           return synod_daemon::text_of("--min-revision: expected a number up to ",
                                        max_imported_revision);
+        if (std::string wrong = join_existing(into); !wrong.empty()) return wrong;
         return read_retention(mode, kept, into.history);
       });
 
