@@ -30,6 +30,7 @@ std::string with_flag_names(std::string_view message, node_options const& option
       {"memory_bytes:", "memory-mib:"},
       {"`memory_bytes`", "--memory-mib"},
       {"`max_client_bytes`", "--client-memory-mib"},
+      {"clear `platform` if no command depends on it", "pass --platform any if no scripts run"},
       {"`joins`", "--join"},
       {"`replaces`", "--replace"},
       {"call `change_nodes`", options.change_nodes_advice}};

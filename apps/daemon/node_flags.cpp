@@ -90,13 +90,13 @@ void describe_locations(CLI::App& line, node_options& o) {
            "HOST:PORT", reads_address(o.peer_listen));
   tool::add_choice(line, "--bootstrap", o.bootstrap,
                    "which of --peers must meet before empty directories form a new cluster",
-                   {{"majority", synod::bootstrap_policy::majority},
-                    {"all", synod::bootstrap_policy::all},
+                   {{"all", synod::bootstrap_policy::all},
+                    {"majority", synod::bootstrap_policy::majority},
                     {"never", synod::bootstrap_policy::never}});
   add_text(line, "--status",
            "HTTP address for a status page, /metrics (Prometheus), /livez, /readyz", "HOST:PORT",
            reads_address(o.status));
-  line.add_option("--data", o.data, "data directory; an empty one is bootstrapped")
+  line.add_option("--data", o.data, "data directory; for an empty one, see --bootstrap")
       ->required()
       ->type_name("DIR");
 }

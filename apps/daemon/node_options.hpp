@@ -40,7 +40,7 @@ struct node_options {
   std::string authorities;
   std::string backup_dir;
   std::optional<synod::adapters::peer_address> peer_listen;
-  synod::bootstrap_policy bootstrap = synod::bootstrap_policy::majority;
+  synod::bootstrap_policy bootstrap = synod::bootstrap_policy::all;
   std::uint32_t state_check_percent = 2;
   std::uint32_t snapshot_kib_per_second = 0;
   bool joins = false;

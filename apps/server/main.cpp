@@ -51,6 +51,31 @@ std::unique_ptr<users> open_users(server_options const& options, event_log& out)
   return opened;
 }
 
+// What the results of scripts depend on: object sizes, floating point, and the C library's `pow`.
+std::string script_platform() {
+#if defined(__x86_64__) || defined(__i386__)
+  std::string const family = "x86";
+#elif defined(__aarch64__) || defined(__arm__)
+  std::string const family = "arm";
+#elif defined(__powerpc__)
+  std::string const family = "power";
+#elif defined(__riscv)
+  std::string const family = "riscv";
+#elif defined(__s390__)
+  std::string const family = "s390";
+#else
+  std::string const family = "other";
+#endif
+#if defined(__GLIBC__)
+  char const* const library = " glibc";
+#elif defined(__APPLE__)
+  char const* const library = " macOS";
+#else
+  char const* const library = "";
+#endif
+  return family + "-" + std::to_string(8 * sizeof(void*)) + library;
+}
+
 synod::service_tuning tuning_of(node_process& process) {
   synod::service_tuning tuning = process.tuning();
   tuning.program = "synod-server";
@@ -81,6 +106,7 @@ void serve(server_options const& options, node_process& process) {
 
   auto tuning = tuning_of(process);
   tuning.about = behind.clients_at;
+  if (!options.mixes_platforms) tuning.platform = script_platform();
   tuning.more_metrics = [&] {
     synod::detail::metrics_writer own;
     own.add("keys", "Number of keys.", behind->state().inner().size());

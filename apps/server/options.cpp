@@ -52,8 +52,12 @@ parsed_options parse_options(int count, char const* const* words) {
   flags.choice("--protocol", chosen,
                {name_of(protocol::raft), name_of(protocol::paxos), name_of(protocol::zab)},
                "consensus protocol; the same on every node");
+  std::string platform;
+  flags.choice("--platform", platform, {"same", "any"},
+               "whether other nodes need this CPU family and C library; scripts rely on that");
   describe(flags, options);
   if (auto const code = flags.parse(count, words)) return {std::nullopt, *code};
+  options.mixes_platforms = platform == "any";
   for (protocol const each : {protocol::paxos, protocol::zab}) {
     if (chosen == name_of(each)) options.by = each;
   }

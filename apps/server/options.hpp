@@ -26,6 +26,7 @@ struct server_options : synod_daemon::node_options {
   std::string trace;  ///< a file
   std::string users;  ///< a file
   protocol by = protocol::raft;
+  bool mixes_platforms = false;
   std::uint32_t max_value_bytes = 1 << 20;
   std::uint32_t max_arguments = 65'536;
   std::uint32_t max_transaction_mib = 32;

@@ -90,7 +90,7 @@ TEST_CASE("the node simulation draws every option of a plain service", "[sim]") 
                        max_client_bytes)
     SYNOD_NOTE_MEMBERS(tuning, drawn.tuning, limits, sessions, max_call_bytes, max_waiting_bytes,
                        heartbeat, answer_timeout, keep_entries, about, reports, more_metrics,
-                       catch_up_bytes, broadcasts_commits, program)
+                       catch_up_bytes, broadcasts_commits, program, platform)
     SYNOD_NOTE_MEMBERS(tuning, drawn.tuning.sessions, window, max_sessions, waits_for_session, seed)
   }
   reasons fixed = common_reasons();
@@ -106,6 +106,7 @@ TEST_CASE("the node simulation draws every option of a plain service", "[sim]") 
                 {"max_call_bytes", "all calls are small"},
                 {"max_waiting_bytes", by_router},
                 {"more_metrics", by_driver},
+                {"platform", by_operator},
                 {"about", only_text},
                 {"reports", only_text},
                 {"program", only_text}});

@@ -31,11 +31,12 @@ struct replica_host_options {
   std::shared_ptr<encryption> tls;  ///< of the connections with the other nodes; none: plain
   replica_options replica;          ///< but for `max_response_bytes`, which the machine knows
   reporter reports;                 ///< hears what people are to know
-  bootstrap_policy bootstrap = bootstrap_policy::majority;
+  bootstrap_policy bootstrap = bootstrap_policy::all;
   std::optional<peer_address> peer_listen = {};  ///< empty: its address in `nodes`
   std::uint32_t state_check_percent = 2;         ///< see `service_options`
   std::uint64_t snapshot_bytes_per_second = 0;   ///< see `service_options`
   std::size_t least_response_bytes = 0;          ///< of the buffer, if the machine asks for less
+  std::string platform = {};                     ///< see `service_tuning`
 };
 
 }  // namespace synod::inline SYNOD_ABI::adapters

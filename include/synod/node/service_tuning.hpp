@@ -41,6 +41,9 @@ struct service_tuning {
   bool broadcasts_commits = false;
   /// Recorded in backups, which `restore_backup` accepts only for the same program.
   std::string program = "service";
+  /// For a machine whose results depend on the CPU or the C library: nodes that name different
+  /// platforms reject each other. At most 24 characters. Empty: any.
+  std::string platform = {};
 };
 
 }  // namespace synod::inline SYNOD_ABI

@@ -44,8 +44,8 @@ using open_encryption =
 
 /// What a node does with an empty log, unless it joins.
 enum class bootstrap_policy : std::uint8_t {
-  majority,  ///< start a new cluster as soon as a majority of `peers` has met
-  all,       ///< wait for all of `peers`, so that nodes which lost their disks cannot start one
+  majority,  ///< unsafe: a majority of `peers` forms a new cluster, even if it has lost its disks
+  all,       ///< wait for all of `peers`, so that one remaining disk prevents a second cluster
   never,     ///< fail to start
 };
 
@@ -105,8 +105,8 @@ struct service_options {
   /// Opens another log than that of `data`; an empty one, with the reason in the second argument,
   /// where it cannot.
   std::function<any_log(log_opening const&, std::string&)> open_log = {};
-  /// In production, use `all`, or `never` after the first start.
-  bootstrap_policy bootstrap = bootstrap_policy::majority;
+  /// Once the cluster exists, a majority is enough for every restart.
+  bootstrap_policy bootstrap = bootstrap_policy::all;
   /// The address to bind for peers, such as "0.0.0.0:7379". Empty: this node's address in `peers`,
   /// which the others dial in either case.
   std::string peer_listen = {};

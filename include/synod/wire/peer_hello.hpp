@@ -86,8 +86,11 @@ enum class hello_refusal : std::uint8_t {
   lost_state,         ///< the sender has less than it acknowledged
   lost_disk,          ///< the sender, node `found`, does not have the disk that the cluster knows
   superseded,         ///< the ID, `found`, has been given to another disk
+  // From `one_history_version` on.
+  another_quorum_rule,
+  another_platform,
 };
-constexpr hello_refusal last_value(hello_refusal) { return hello_refusal::superseded; }
+constexpr hello_refusal last_value(hello_refusal) { return hello_refusal::another_platform; }
 
 /// A refusal as it travels. `found` is what the hello said, `expected` what it had to say; of what,
 /// depends on `why`.
@@ -183,6 +186,14 @@ inline std::string to_text(peer_refusal const& r) {
       return "node " + found + " has another disk than the one known for it";
     case hello_refusal::superseded:
       return "node " + found + " was removed, and its ID has been given to another disk";
+    case hello_refusal::another_quorum_rule:
+      return "nodes " + found + " and " + expected +
+             " have different quorum rules, which could elect two leaders and lose writes: run the "
+             "same rule on all nodes";
+    case hello_refusal::another_platform:
+      return "another platform" + instead +
+             ", on which a command could have another result: run all nodes on one, or clear "
+             "`platform` if no command depends on it";
   }
   return "unknown reason";
 }

@@ -37,7 +37,7 @@ struct shard_features {
          {"feature: backup and restore", &self::has_backup, 4},
          {"feature: coordination", &self::has_coordination, 5},
          {"feature: frequent state checks", &self::checks_state_often, 4},
-         {"feature: bootstrap with all nodes", &self::waits_for_all, 4}});
+         {"feature: bootstrap with all nodes", &self::waits_for_all, 2}});
   }
 };
 
@@ -51,7 +51,7 @@ inline sharded_options draw_options(detail::node_sim::world& sim, shard_features
   options.shards = 1 + from_one_to(3);
   if (features.has_other_replica_count)
     options.replicas = from_one_to(features.has_zones ? 3 : nodes);
-  if (features.waits_for_all) options.bootstrap = bootstrap_policy::all;
+  if (!features.waits_for_all) options.bootstrap = bootstrap_policy::majority;
   options.election_timeout = milliseconds(500 + sim.below(500));
   options.sleep_after = milliseconds(20 + sim.below(600));
   options.snapshot_entries = 4 + sim.below(60);

@@ -10,15 +10,32 @@
 #include <cstdint>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "synod/base/abi.hpp"
 #include "synod/base/mutant.hpp"
+#include "synod/base/time.hpp"
 #include "synod/node/detail/cluster_history.hpp"
 #include "synod/node/detail/durable_marks.hpp"
+#include "synod/node/node_list.hpp"
 #include "synod/wire/peer_hello.hpp"
 
 namespace synod::inline SYNOD_ABI::adapters::detail {
+
+/// Nodes that are all empty bootstrap, even if their `peers` omit members that have the data. Those
+/// dial them. So for this long after its bootstrap, a node stops for an outsider that has served
+/// with another disk under its ID. Later, a forgotten node of an abandoned cluster cannot stop it.
+inline constexpr duration bootstrap_probation = minutes(10);
+
+inline constexpr std::string_view bootstrap_wait_prefix = "bootstrap waits for node ";
+
+inline std::string bootstrap_wait_text(node_list const& missing) {
+  return std::string{bootstrap_wait_prefix} + list_of(missing) +
+         ", which may hold the cluster's data, as this node has none. Start every initial node. To "
+         "form a new cluster without them, set bootstrap to majority; to add this node to a "
+         "running cluster, empty its directory and let it join";
+}
 
 /// One start of a node.
 struct boot_evidence {

@@ -16,6 +16,7 @@
 #include <span>
 #include <string>
 #include <string_view>
+#include <type_traits>
 #include <utility>
 #include <vector>
 
@@ -29,6 +30,7 @@
 #include "synod/node/detail/plain/history_claim.hpp"
 #include "synod/node/detail/plain/join_barrier.hpp"
 #include "synod/node/detail/plain/member_registry.hpp"
+#include "synod/node/detail/plain/quorum_hasher.hpp"
 #include "synod/node/detail/plain/recovery_gate.hpp"
 #include "synod/node/replica_host_options.hpp"
 
@@ -52,13 +54,17 @@ class history_guard {
         recovered_(position()),
         gate_(table.host(), table.options(), options, log,
               [this](peer_refusal const& why) { fence(why, ""); }),
-        is_waiting_(!missing_members().empty()) {}
+        rule_(hasher_of(std::type_identity<typename Replica::core_type>{}), options.self, log),
+        missing_(missing_members()) {
+    if (is_unused(log) && history_.disk_of(options.self))
+      probation_ends_ = table.host().now() + bootstrap_probation;
+  }
 
   void stop() { gate_.stop(); }
   std::uint64_t cluster_id() const noexcept { return history_.cluster_id; }
   /// Whether consensus messages may be sent and received.
   bool takes_part() const noexcept {
-    return !is_waiting_ && !is_fenced_ && gate_.is_open() && members_.takes_part();
+    return !is_waiting() && !is_fenced_ && gate_.is_open() && members_.takes_part();
   }
   void announce_members() {
     if (std::exchange(announced_, members_.changes()) == members_.changes()) return;
@@ -71,7 +77,7 @@ class history_guard {
   }
   bool may_campaign(auto const& core) const noexcept {
     // A sole voter needs no message to win.
-    if (SYNOD_MUTANT(sole_voter_skips_the_wait, is_waiting_, false) || !gate_.is_open())
+    if (SYNOD_MUTANT(sole_voter_skips_the_wait, is_waiting(), false) || !gate_.is_open())
       return false;
     if constexpr (requires { core.observe().log.last(); }) {
       return members_.may_campaign(core.observe().in_force.at) &&
@@ -85,21 +91,46 @@ class history_guard {
     if (!members_.takes_part())
       return "waiting to be admitted under its ID, which the cluster must list with the address in "
              "`peers`";
-    return is_waiting_ ? "bootstrap waits for node " + list_of(missing_members()) : "";
+    if (rule_.is_waiting()) return rule_.unready();
+    return missing_.empty() ? "" : bootstrap_wait_text(missing_);
   }
 
   // --- the handshake ---
 
   std::vector<std::byte> claim_for(node_id peer) const {
-    return encode_claim(
-        {history_, !is_unused(log_), marks_.of(peer), {}, {}, members_.generation()});
+    history_claim claim{history_, !is_unused(log_), marks_.of(peer), {}, {}, members_.generation()};
+    claim.rule = rule_.summary();
+    claim.platform = options_.platform;
+    return encode_claim(claim);
   }
   /// Why the sender of this hello is rejected; empty if it is admitted. May fence this node.
   std::optional<peer_refusal> inspect(peer_hello const& hello, std::vector<disk_sighting> seen,
                                       std::span<std::byte const> extension) {
     if (is_fenced_) return peer_refusal{hello_refusal::stops, {}, {}};
-    auto const claim = decode_claim(extension);  // older protocols send none
-    return inspect(hello, std::move(seen), claim ? &*claim : nullptr);
+    auto const claim = decode_claim(extension);
+    if (auto why = inspect(hello, std::move(seen), claim ? &*claim : nullptr)) return why;
+    if (!claim || !claim->rule || SYNOD_MUTANT(quorum_rules_mix, false, true)) return std::nullopt;
+    if (!rule_.matches(*claim->rule))
+      return refused_for(hello_refusal::another_quorum_rule, hello.from.node.value, hello.to.value);
+    if (claim->platform.empty() || options_.platform.empty() ||
+        SYNOD_MUTANT(platforms_mix, claim->platform == options_.platform, true))
+      return std::nullopt;
+    return refused_for(hello_refusal::another_platform, claim->platform, options_.platform);
+  }
+  /// This node has rejected a hello. See `bootstrap_probation`.
+  void rejects(peer_hello const& hello, std::span<std::byte const> extension, hello_refusal why) {
+    if (SYNOD_MUTANT(new_cluster_ignores_survivors, table_.host().now() >= probation_ends_, true) ||
+        hello.to != options_.self || hello.from.cluster != options_.cluster ||
+        find_node(options_.nodes, hello.from.node) != nullptr)
+      return;
+    auto const claim = decode_claim(extension);
+    if (!claim || !claim->has_entries) return;
+    bool const is_other = why == hello_refusal::other_members ||
+                          why == hello_refusal::other_founders ||
+                          conflict_between(history_, claim->history);
+    auto const known = claim->history.disk_of(options_.self).value_or(claim->receiver.incarnation);
+    if (is_other && known != 0 && known != log_.incarnation())
+      abandon_history(refused_for(hello_refusal::another_incarnation, log_.incarnation(), known));
   }
 
   /// A peer has rejected this node.
@@ -134,7 +165,7 @@ class history_guard {
     members_.connected(peer, table_.protocol_of(peer.node) >= history_version);
     deferred_.erase(peer.node);
     send_claim(peer.node);
-    is_waiting_ = is_waiting_ && !missing_members().empty();
+    if (compares_rules(peer.node)) rule_.confirm(peer.node);
   }
   void receive_claim(node_id from, std::span<std::byte const> bytes) {
     auto claim = decode_claim(bytes);
@@ -149,8 +180,11 @@ class history_guard {
   }
   /// Whether the replica may handle this consensus message.
   bool accepts(node_id from, auto const& message) {
-    // The sender takes part, so some member has seen every confirmation.
-    if (is_waiting_ && names_all_disks(history_)) is_waiting_ = false;
+    if (is_waiting()) [[unlikely]] {
+      // The sender takes part, so some member has seen every confirmation.
+      if (names_all_disks(history_)) missing_.clear();
+      if (compares_rules(from)) rule_.confirm_all();
+    }
     if (!takes_part() || !members_.accepts(from, message, replica_.core())) return false;
     if (!members_.is_new_holder() && !barrier_.accepts(message)) return false;
     if (!deferred_.empty()) {
@@ -195,6 +229,17 @@ class history_guard {
     return SYNOD_MUTANT(second_history_keeps_serving, history_.is_provisional(), false);
   }
 
+  bool is_waiting() const noexcept { return !missing_.empty() || rule_.is_waiting(); }
+  bool compares_rules(node_id peer) const {
+    return table_.protocol_of(peer) >= one_history_version;
+  }
+  /// A peer with entries shows that the bootstrap is over, perhaps under `majority`.
+  void update_missing(history_claim const& claim) {
+    std::size_t const before = missing_.size();
+    if (before != 0) missing_ = claim.has_entries ? node_list{} : missing_members();
+    if (!missing_.empty() && missing_.size() < before)
+      options_.reports(report_level::info, bootstrap_wait_text(missing_));
+  }
   /// The initial members that `bootstrap_policy::all` still waits for. Each must confirm that it
   /// has stored the disks of all, so that no disk can be part of two bootstraps.
   node_list missing_members() const {
@@ -302,7 +347,7 @@ class history_guard {
       }
       members_.merge(claim.members);
       disks_stored_by_[from] = claim.history.disks.size();
-      is_waiting_ = is_waiting_ && !missing_members().empty();
+      update_missing(claim);
     }
     return !why;
   }
@@ -368,6 +413,7 @@ class history_guard {
   /// reach.
   void share_marks(instant now) {
     shares_next_ = now + options_.heartbeat;
+    rule_.follow_log();
     collect_marks();
     if (shared_.version() == sent_version_) return;
     bool reached_all = true;
@@ -412,7 +458,9 @@ class history_guard {
   std::map<node_id, history_claim> deferred_;
   std::set<node_id> unsent_;  // their queues were full
   instant proposes_next_;
-  bool is_waiting_;
+  rule_guard rule_;
+  node_list missing_;       // see `missing_members`; empty for good once the bootstrap is over
+  instant probation_ends_;  // if this process has bootstrapped
   bool is_fenced_ = false;
 };
 

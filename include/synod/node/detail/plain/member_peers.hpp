@@ -78,6 +78,10 @@ struct member_peers {
                                             std::span<std::byte const> extension) {
     return member.guard_->inspect(hello, std::move(seen), extension);
   }
+  void on_rejected_hello(peer_hello const& hello, std::span<std::byte const> extension,
+                         hello_refusal why) {
+    member.guard_->rejects(hello, extension, why);
+  }
   std::optional<std::uint64_t> incarnation_of(node_id peer) noexcept {
     // A log that has failed still shows notes that it could not store.
     return member.log_.failure() ? std::nullopt : noted_incarnation(member.log_, peer);

@@ -312,6 +312,9 @@ class peer_table final : private link_protocol {
     peer_identity const& from = hello->from;
     if (auto const refused = judge(link)) {
       refuse(link, *refused);
+      if constexpr (extends_hello) {
+        if (!links_.is_stopped()) handler_.on_rejected_hello(*hello, extension, refused->why);
+      }
     } else if (!handler_.incarnation_of(from.node) &&
                !handler_.record_incarnation(from.node, from.incarnation)) {
       refuse(link, refused_for(hello_refusal::not_recorded, from.incarnation, 0));

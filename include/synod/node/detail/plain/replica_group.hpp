@@ -234,6 +234,7 @@ class replica_group {
     if (chosen.heartbeat == duration{})
       chosen.heartbeat = duration{options_.election_timeout.ns / 10};
     if (tuning_.about.size() <= max_peer_text) chosen.about = tuning_.about;
+    chosen.platform = tuning_.platform;
     chosen.tls = std::move(tls);
     chosen.replica.max_batch_bytes =
         std::max(tuning_.max_call_bytes, outstanding_calls::batch_bytes) + service_tuning::overhead;
@@ -265,6 +266,8 @@ class replica_group {
     std::uint32_t const window = std::min(tuning_.limits.max_outstanding, widest);
     if (tuning_.sessions.window == 0 || tuning_.sessions.window > window)
       refuse("sessions", "the window must be between 1 and 64, and at most `max_outstanding`");
+    if (tuning_.platform.size() > max_platform_bytes)
+      refuse("platform", "has more than 24 characters");
     if (tuning_.sessions.max_sessions == 0) refuse("sessions", "`max_sessions` is zero");
     if (tuning_.limits.max_timeout < call_session_timeout)
       refuse("limits", "`max_timeout` is less than a minute");
