@@ -175,11 +175,14 @@ def recovery(site: Site) -> Outputs:
     """On the directories of a stopped service."""
     (site.folder / "stored").mkdir()
     unpack(f"{LAST_RELEASE}-sharded", site.folder / "stored")
+    # The stored addresses are not this test's, and 0.3.0 does not dial them.
+    usage = subprocess.check_output([site.program("synodctl"), "recover", "apply", "--help"], text=True)
+    offline = " --offline" if "--offline" in usage else ""
     commands = {
         "recover-collect": "recover collect stored/1 report",
         "recover-plan": "recover plan plan report --lost 2,3,4",
         "recover-show": "recover show plan",
-        "recover-apply": "recover apply stored/1 plan",
+        "recover-apply": f"recover apply stored/1 plan{offline}",
         "recover-cancel": "recover cancel stored/1",
     }
     yield from site.outputs(commands)

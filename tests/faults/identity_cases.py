@@ -91,6 +91,19 @@ def old_node_cannot_mix_in_after_a_recovery(cluster, old_id):
     expect_excluded(cluster.initial[old_id - 1], [two], "second")
 
 
+@case("## Recovery")
+def old_majority_stops_at_a_recovered_node(cluster):
+    one, two, three = cluster.establish()
+    cluster.kill()
+    cluster.recover(one)
+    one.write("second")
+    for node in (two, three):
+        node.start()
+    for node in (two, three):
+        eventually(node.failure, f"the end of {node}")
+    one.expect_value("second")
+
+
 @case("The old majority runs again")
 def destroyed_directories_keep_the_old_majority_down(cluster):
     one, two, three = cluster.establish(bootstrap="all")

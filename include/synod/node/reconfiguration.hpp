@@ -333,6 +333,11 @@ class reconfiguration {
     if (SYNOD_MUTANT(joiners_answer_from_options,
                      wanted_.empty() && list_of(options_.nodes) != members_in(log_), false))
       return;
+    // A recovered node replays the lists of the lost cluster, in which the joining node may be.
+    if (leader() && synod::detail::is_recovered(log_.note(founders_note).value_or("")) &&
+        replica_.applied() <= members().at.index && find_node(wanted_, from) != nullptr &&
+        members().who.find(from) == nullptr)
+      return;
     node_list next = nodes();
     auto reply = reply_to_join(comes, replaces);
     if (!reply) reply = amend(next, comes, replaces, capacity());
@@ -346,8 +351,7 @@ class reconfiguration {
   /// Why it cannot; an empty text: it is in the list; nothing: it is to be.
   std::optional<std::string> reply_to_join(peer_location const& comes, node_id replaces) const {
     if (!leader())
-      return "the cluster has no leader. Start a majority of its nodes, or force a single-node "
-             "cluster first";
+      return "the cluster has no leader yet; the logs of its nodes say what they wait for";
     if (peer_location const* const listed = find_node(nodes(), comes.node)) {
       return listed->at == comes.at ? "" : "its ID is in use by the node at " + to_text(listed->at);
     }

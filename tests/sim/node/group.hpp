@@ -180,7 +180,9 @@ class simulated_group : public group_facts {
         if (adapters::find_node(slot.run->service->nodes(), {id}) == nullptr) {
           unlisted_.insert(id);
         } else if (unlisted_.contains(id) && !slots[id].disk->joins) {
-          violate_consensus("membership: removed " + slots[id].disk->name() + " is back");
+          violate_consensus("membership: removed " + slots[id].disk->name() + " is back at " +
+                            slot.disk->name() + ": " +
+                            adapters::text_of_peers(slot.run->service->nodes()));
         }
       }
     }

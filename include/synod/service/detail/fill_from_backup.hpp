@@ -42,9 +42,7 @@ backup_info restore_into(any_log& log, node_id self, std::string_view address,
   log.put_note(protocol_note, info.protocol);
   check(go_on_alone(log, self, address, entropy, next_era));
   // At a new address it is a copy, which may run beside its source.
-  std::string const former = log.note(former_nodes_note).value_or("") + ",";
-  std::string const own = "=" + std::string(address);
-  if (former.find(own + ",") == former.npos && former.find(own + "/") == former.npos)
+  if (!lists_address(log.note(former_nodes_note).value_or(""), address))
     log.put_note(former_nodes_note, "");
   log.committed({max_index});  // all of it, so that the old list of nodes is never acted on
   log.put_note(wal::restoring_note, "");

@@ -50,6 +50,12 @@ inline void merge_node_lists(std::string& all, std::string_view more) {
   }
 }
 
+inline bool lists_address(std::string_view list, std::string_view address) {
+  std::string const all = std::string(list) + ",";
+  std::string const own = "=" + std::string(address);
+  return all.find(own + ",") != all.npos || all.find(own + "/") != all.npos;
+}
+
 /// Every address that the log knows for the members. An ID may appear with several.
 inline std::string known_nodes(any_log const& log) {
   std::string logged;

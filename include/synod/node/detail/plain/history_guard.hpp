@@ -52,7 +52,7 @@ class history_guard {
         members_(members),
         on_fenced_(std::move(on_fenced)),
         recovered_(position()),
-        gate_(table.host(), table.options(), options, log,
+        gate_(table.host(), table.options(), options, log, node.machine().nodes(),
               [this](peer_refusal const& why) { fence(why, ""); }),
         rule_(hasher_of(std::type_identity<typename Replica::core_type>{}), options.self, log),
         missing_(missing_members()) {
@@ -133,8 +133,8 @@ class history_guard {
       abandon_history(refused_for(hello_refusal::another_incarnation, log_.incarnation(), known));
   }
 
-  /// A peer has rejected this node.
-  void rejected(peer_refusal const& answer) {
+  /// A peer has rejected this node. `dialed` is 0 if that peer has begun the handshake.
+  void rejected(peer_refusal const& answer, node_id dialed) {
     bool const is_new = !options_.joins && !replica_.core().leadership().leader && is_unused(log_);
     if (is_for_a_copy(answer.why)) {
       if (is_about(answer, log_.current_life().value)) fence(answer, old_copy_note);
@@ -151,8 +151,8 @@ class history_guard {
       if (yields()) abandon_history(answer);
     } else if (answer.why == hello_refusal::other_members) {
       // A node with entries may start again: the peer's list may be the wrong one.
-      bool const is_replaced = SYNOD_MUTANT(old_nodes_ignore_a_recovery,
-                                            is_recovered_member(log_, answer.expected), false);
+      bool const is_replaced =
+          SYNOD_MUTANT(old_nodes_ignore_a_recovery, shows_recovery(log_, dialed, answer), false);
       if (is_new || is_replaced || yields()) fence(answer, is_new ? second_cluster_note : "");
     }
   }

@@ -70,7 +70,9 @@ struct member_peers {
   void on_refused(std::string_view who, std::string_view why) noexcept {
     member.reports_.refused(who, why);
   }
-  void on_refusal(peer_refusal const& why) noexcept { member.guard_->rejected(why); }
+  void on_rejection(peer_refusal const& why, node_id dialed) noexcept {
+    member.guard_->rejected(why, dialed);
+  }
 
   std::vector<std::byte> hello_extension(node_id to) const { return member.guard_->claim_for(to); }
   std::optional<peer_refusal> inspect_hello(peer_hello const& hello,

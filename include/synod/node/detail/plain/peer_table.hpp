@@ -406,7 +406,9 @@ class peer_table final : private link_protocol {
     if (node != node_id{}) expect_absence();
     if (node != node_id{})
       handler_.on_disconnected(node, stops ? parting::goodbye : parting::broken, text);
-    if constexpr (requires { handler_.on_refusal(*why); }) {
+    if constexpr (extends_hello) {
+      if (!links_.is_stopped() && !stops) handler_.on_rejection(*why, link.dialled.value_or(node));
+    } else if constexpr (requires { handler_.on_refusal(*why); }) {
       if (!links_.is_stopped() && !stops) handler_.on_refusal(*why);
     }
     if (node == node_id{}) refused(link, *why, text);

@@ -8,9 +8,9 @@
 #include "synod/base/detail/suspend_macros.inc"
 
 #include <cstddef>
-#include <cstdint>
 #include <functional>
 #include <optional>
+#include <span>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -25,28 +25,34 @@
 
 namespace synod::inline SYNOD_ABI::adapters::detail {
 
-/// Whether these initial members are those of a cluster that was recovered from a member of the
-/// log's group.
-inline bool is_recovered_member(any_log const& log, std::string_view founders) {
+/// Whether the node that gave this response is a member of the log's group, and serves a restored
+/// or recovered cluster instead.
+inline bool shows_recovery(any_log const& log, node_id from, peer_refusal const& response) {
   auto const group = log.wide().configuration_before({max_index});
-  std::uint64_t first = 0;
-  return synod::detail::is_recovered(founders) && take_decimal(founders, first) && group &&
-         group->who.find({first}) != nullptr;
+  return response.why == hello_refusal::other_members &&
+         synod::detail::is_recovered(response.expected) && group &&
+         group->who.find(from) != nullptr;
 }
 
 class recovery_gate {
  public:
-  /// The references outlive the gate. `on_conflict` is called if the node must stop.
+  /// The references outlive the gate. `in_snapshot` is the list of nodes in the loaded state.
+  /// `on_conflict` is called if the node must stop.
   recovery_gate(alarm_queue& host, peer_options const& links, replica_host_options const& options,
-                any_log& log, std::function<void(peer_refusal const&)> on_conflict)
+                any_log& log, std::span<std::byte const> in_snapshot,
+                std::function<void(peer_refusal const&)> on_conflict)
       : log_(log), on_conflict_(std::move(on_conflict)) {
     if (!synod::detail::has_note(log, synod::detail::awaits_peers_note)) return;
     if (members_in(log) != std::to_string(options.self.value)) {
       log.put_note(synod::detail::awaits_peers_note, "");
       return;
     }
-    std::string const former = log.note(synod::detail::former_nodes_note).value_or("");
+    std::string former = log.note(synod::detail::former_nodes_note).value_or("");
     peer_address const& own = find_node(options.nodes, options.self)->at;
+    std::string_view const saved{reinterpret_cast<char const*>(in_snapshot.data()),
+                                 in_snapshot.size()};
+    if (synod::detail::lists_address(saved, to_text(own)))
+      synod::detail::merge_node_lists(former, saved);
     for (peer_location const& each : options.nodes) {
       if (each.node == options.self || SYNOD_MUTANT(recovered_node_ignores_peers, false, true))
         continue;
@@ -63,7 +69,8 @@ class recovery_gate {
     node_list targets = awaited_;
     targets.insert(targets.end(), unchecked_.begin(), unchecked_.end());
     is_open_ = targets.empty();
-    if (is_open_ && !former.empty()) log.put_note(synod::detail::former_nodes_note, "");
+    if (is_open_ && synod::detail::has_note(log, synod::detail::former_nodes_note))
+      log.put_note(synod::detail::former_nodes_note, "");
     if (is_open_) return;
     probe_.emplace(host, links, options.cluster, log.note(protocol_note).value_or(""),
                    std::move(targets), [this](probe_result const& one) { return learn(one); });
