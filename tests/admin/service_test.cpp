@@ -65,6 +65,7 @@ TEMPLATE_TEST_CASE("admin: changes members, leaders and limits without the types
 
 TEST_CASE("admin: keeps the quorum of a plain service") {
   rig<plain> nodes{3};
+  nodes.options(1).bootstrap = nodes.options(2).bootstrap = synod::bootstrap_policy::majority;
   nodes.start(1);
   nodes.start(2);
   synod::admin cluster{nodes.client_of(1)};

@@ -77,7 +77,7 @@ class Degraded(StatusTest):
         eventually(lambda: [row["protocol"] != 0 for row in self.json("members")] == [True, True, False])
 
     def test_a_member_is_down(self):
-        nodes = [self.start("--bootstrap", "all", id=each, peers=(1, 2, 3)) for each in (1, 2, 3)]
+        nodes = [self.start(id=each, peers=(1, 2, 3)) for each in (1, 2, 3)]
         self.check_healthy()
         nodes[2].kill()
         self.check_degraded("node 3 is down")
@@ -87,7 +87,7 @@ class Degraded(StatusTest):
         self.ctl("status", code=1)
         self.assertIn("<b>Not ready:</b>", self.get("/"))
         for each in 2, 3:
-            self.start("--bootstrap", "all", id=each, peers=(1, 2, 3))
+            self.start(id=each, peers=(1, 2, 3))
         self.check_healthy()
 
     def test_shards_are_short_of_replicas(self):

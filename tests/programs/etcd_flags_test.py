@@ -92,11 +92,10 @@ class Flags(EtcdTest):
             "--experimental-initial-corrupt-check",
             "--enable-v2=false",
             ETCD_PORT_2379_TCP="tcp://10.0.0.1:2379",
-            ETCD_ENABLE_V2="true",
             ETCD_NAME="other",
         )
         node.wait_for("ready:")
-        for name in "--max-wals", "ETCD_PORT_2379_TCP", "ETCD_ENABLE_V2", "ETCD_NAME":
+        for name in "--max-wals", "ETCD_PORT_2379_TCP", "ETCD_NAME":
             self.assertIn(f"{name} is ignored", node.log())
 
     def test_other_flags_are_rejected_with_advice(self) -> None:
@@ -109,6 +108,25 @@ class Flags(EtcdTest):
         ):
             with self.subTest(flag):
                 self.assert_rejected(self.spawn_alone(flag), advice)
+
+    def test_an_unsupported_variable_is_rejected_like_its_flag(self) -> None:
+        for name in "discovery discovery-srv proxy wal-dir force-new-cluster enable-v2".split():
+            with self.subTest(name):
+                variables = as_variables({name: "true"})
+                self.assert_rejected(self.spawn_alone(**variables), *variables)
+
+    def test_an_existing_cluster_is_never_bootstrapped(self) -> None:
+        node = self.member()
+        native = ["--id", 1, "--peers", node.peers, "--data", node.data, "--listen", node.listen]
+        for words in as_words({"data-dir": node.data}), native:
+            node.spawn_with(*words, ETCD_INITIAL_CLUSTER_STATE="existing")
+            self.assert_rejected(node, "no other member is listed")
+        node.start()
+        node.put("key", "value")
+        node.stop()
+        node.spawn_with(*native, ETCD_INITIAL_CLUSTER_STATE="existing")
+        eventually(node.is_ready)
+        self.assertEqual(node.get("key"), "value")
 
     def test_a_security_setting_is_never_ignored(self) -> None:
         for name in (

@@ -159,9 +159,9 @@ TEST_CASE("a node of another bootstrap does not stop a cluster that has met all 
   CHECK(three[3].metrics().connected == 0);
 }
 
-TEST_CASE("with bootstrap all, wiped nodes never serve") {
+TEST_CASE("by default, wiped nodes never serve") {
   cluster three;
-  three.bootstrap = bootstrap_policy::all;
+  three.bootstrap = service_options{}.bootstrap;
   three.establish();
   three.stop({1, 2, 3});
   three.start({1, 2});  // later starts need only a majority
@@ -242,4 +242,11 @@ TEST_CASE("the longest hello with the longest claim fits the limit of earlier pr
   CHECK(adapters::detail::decode_claim(bytes));
   bytes.pop_back();
   CHECK_FALSE(adapters::detail::decode_claim(bytes));
+
+  hello.from.agrees_by = "paxos";
+  claim.history.disks.resize(max_service_nodes);
+  claim.rule.emplace();
+  claim.platform.assign(adapters::detail::max_platform_bytes, 'x');
+  CHECK(peer_frame_bytes(encode_claim(claim).size(), hello) <=
+        adapters::detail::max_received_hello_bytes);
 }
