@@ -2,8 +2,9 @@
 """When empty directories form a cluster, and when they must not."""
 
 from manual import case
+from nodes import expect
 
-STRICT = ("all", "never")
+STRICT = ("default", "never")
 
 
 def expect_no_bootstrap(cluster, nodes, bootstrap):
@@ -12,20 +13,25 @@ def expect_no_bootstrap(cluster, nodes, bootstrap):
         for node in nodes:
             cluster.expect_no_start(node, "never", bootstrap=bootstrap)
         return
-    cluster.start(*nodes, bootstrap=bootstrap)
+    cluster.start(*nodes)
     for node in nodes:
         node.wait_for_connections(len(nodes) - 1)
     for node in nodes:
         node.expect_unavailable()
+        for text in (node.log(), node.fetch("/readyz")[1]):
+            expect("bootstrap waits for node" in text, f"{node} does not say what it waits for")
 
 
 @case("`majority`")
 def majority_forms_a_cluster(cluster):
     one, two, three = cluster.initial
-    one.start()
-    one.expect_unavailable()
-    two.start()
+    expect_no_bootstrap(cluster, [one, two], "default")
+    cluster.kill()
+    cluster.start(one, two, bootstrap="majority")
     one.write("first")
+    cluster.kill()
+    cluster.start(one, two)  # the option is needed only once
+    two.expect_value("first")
     three.start()
     three.expect_value("first")
 
@@ -33,11 +39,11 @@ def majority_forms_a_cluster(cluster):
 @case("`all`")
 def all_waits_only_at_the_first_start(cluster):
     one, two, three = cluster.initial
-    expect_no_bootstrap(cluster, [one, two], "all")
-    three.start(bootstrap="all")
+    expect_no_bootstrap(cluster, [one, two], "default")
+    three.start()
     cluster.settle("first")
     cluster.kill()
-    cluster.start(two, three, bootstrap="all")
+    cluster.start(two, three)
     two.expect_value("first")
     three.write("second")
 
@@ -54,9 +60,9 @@ def never_allows_only_restarts_and_joins(cluster):
     four.expect_value("first")
 
 
-@case("A majority is wiped", bootstrap=STRICT)
+@case("`all`", "`never`", bootstrap=STRICT)
 def wiped_majority_forms_no_cluster(cluster, bootstrap):
-    one, two, three = cluster.establish(bootstrap="all")
+    one, two, three = cluster.establish()
     cluster.kill()
     two.wipe()
     three.wipe()
@@ -65,11 +71,11 @@ def wiped_majority_forms_no_cluster(cluster, bootstrap):
 
 @case("`all`")
 def one_surviving_disk_prevents_a_second_cluster(cluster):
-    one, two, three = cluster.establish(bootstrap="all")
+    one, two, three = cluster.establish()
     cluster.kill()
     two.wipe()
     three.wipe()
-    cluster.start(one, two, three, bootstrap="all")
+    cluster.start(one, two, three)
     for node in (two, three):
         cluster.expect_fence(node, "another disk than the one known")
     one.expect_unavailable()
@@ -78,7 +84,7 @@ def one_surviving_disk_prevents_a_second_cluster(cluster):
     one.expect_value("first")
 
 
-@case("All initial members are wiped")
+@case("All of a node's `peers` are empty")
 def wiped_initial_members_form_no_cluster(cluster):
     one, _, _ = cluster.establish()
     four = cluster.new_node(4, one)
@@ -89,7 +95,22 @@ def wiped_initial_members_form_no_cluster(cluster):
     expect_no_bootstrap(cluster, cluster.initial, "never")
 
 
-@case("New nodes without `--join`", bootstrap=STRICT)
+@case("`bootstrapped twice`", "`another disk than the one known`")
+def later_member_stops_wiped_initial_members(cluster):
+    one, _, _ = cluster.establish()
+    four = cluster.new_node(4, one)
+    cluster.add(four, cluster.initial)
+    cluster.kill()
+    for node in cluster.initial:
+        node.wipe()
+    cluster.establish("second")
+    four.start(joins=1)
+    for node in cluster.initial:
+        cluster.expect_fence(node, "bootstrapped twice", "another disk than the one known")
+    cluster.check(not four.failure(), "the node with the data has stopped")
+
+
+@case("`all`", "`never`", bootstrap=STRICT)
 def new_nodes_without_joins_form_no_cluster(cluster, bootstrap):
     one, _, _ = cluster.establish()
     one.kill()
@@ -113,7 +134,7 @@ def forgotten_joins_stops_the_new_node(cluster):
 @case("`node list mismatch`")
 def different_peers_stop_an_initial_member(cluster):
     one, two, three = cluster.initial
-    cluster.start(one, two)
+    cluster.start(one, two, bootstrap="majority")
     one.write("first")
     three.peers = [one, two, three, cluster.new_node(4)]
     three.start()

@@ -95,7 +95,7 @@ def revert_after_a_full_stop_is_detected_or_repaired(cluster):
         three.expect_value("second")
 
 
-@case("## When a node stops", "Writes in the second after", fault=("deleted", "replaced"))
+@case("## When a node stops", fault=("deleted", "replaced"))
 def node_stops_without_its_directory(cluster, fault):
     one, two, three = cluster.establish()
     if fault == "deleted":

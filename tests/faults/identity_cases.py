@@ -47,11 +47,11 @@ def cluster_id_is_shared_and_durable(cluster):
 @case("A provisional cluster stops", "`bootstrapped twice`")
 def provisional_cluster_stops_at_another_history(cluster):
     one, two, three = cluster.initial
-    cluster.start(one, two)
+    cluster.start(one, two, bootstrap="majority")
     one.write("first")
     cluster.kill()
     two.wipe()
-    cluster.start(two, three)
+    cluster.start(two, three, bootstrap="majority")
     two.write("second")
     two.kill()
     one.start()
@@ -64,7 +64,7 @@ def provisional_cluster_stops_at_another_history(cluster):
 @case("A cluster with an ID rejects", "`bootstrapped twice`")
 def established_cluster_rejects_a_stray(cluster):
     one, two, three = cluster.initial
-    cluster.start(two, three)
+    cluster.start(two, three, bootstrap="majority")
     three.write("stray")
     cluster.kill()
     stray = three.copy_directory()
@@ -106,13 +106,13 @@ def old_majority_stops_at_a_recovered_node(cluster):
 
 @case("The old majority runs again")
 def destroyed_directories_keep_the_old_majority_down(cluster):
-    one, two, three = cluster.establish(bootstrap="all")
+    one, two, three = cluster.establish()
     cluster.kill()
     cluster.recover(one)
     one.write("second")
     two.wipe()
     three.wipe()
-    cluster.start(two, three, bootstrap="all")
+    cluster.start(two, three)
     for node in (two, three):
         node.expect_unavailable()
     one.expect_value("second")
@@ -175,7 +175,7 @@ def joining_node_enters_as_a_new_member(cluster):
     one, two, three = cluster.initial
     three.start()
     three.wipe()
-    cluster.start(one, two)
+    cluster.start(one, two, bootstrap="majority")
     one.write("first")
     three.start(joins=1)
     if cluster.admits_removed_ids:
@@ -194,7 +194,7 @@ def new_id_replaces_a_disk_that_no_peer_knows(cluster):
     one, two, three = cluster.initial
     three.start()
     three.wipe()
-    cluster.start(one, two)
+    cluster.start(one, two, bootstrap="majority")
     one.write("first")
     four = cluster.new_node(4, one)
     cluster.replace(three, four, [one, two])

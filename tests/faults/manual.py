@@ -14,8 +14,7 @@ CASES = []
 
 # Rules that no case here can exercise, and why.
 EXEMPT = {
-    "A node still runs an older protocol": "./dev compatibility upgrade runs both kinds",
-    "Lost state under a custom core": "has no defense, and shards always use Raft",
+    "## Quorum rules and platforms": "shards have neither; the node simulation covers both",
 }
 
 
