@@ -423,6 +423,8 @@ set(SYNOD_HEADERS
   synod/node/client_calls.hpp
   synod/node/detail/call_adapter.hpp
   synod/node/detail/call_catalog.hpp
+  synod/node/detail/cluster_choice.hpp
+  synod/node/detail/cluster_identity.hpp
   synod/node/detail/database_thread.hpp
   synod/node/detail/disk_executor.hpp
   synod/node/detail/disk_holder.hpp
@@ -439,6 +441,7 @@ set(SYNOD_HEADERS
   synod/node/detail/node_driver.hpp
   synod/node/detail/peer_links.hpp
   synod/node/detail/plain/peer_table.hpp
+  synod/node/detail/plain/plain_identity.hpp
   synod/node/detail/plain/service_client.hpp
   synod/node/detail/plain/space_exchange.hpp
   synod/node/detail/proposal_filter.hpp
@@ -794,6 +797,7 @@ set(SYNOD_HEADERS
   synod/shard/detail/calls/transaction_review.hpp
   synod/shard/detail/node/shard_workers.hpp
   synod/shard/detail/machine/shard_versions.hpp
+  synod/shard/detail/node/sharded_identity.hpp
   synod/shard/detail/node/snapshot_transfers.hpp
   synod/shard/detail/node/stored_identity.hpp
   synod/shard/detail/store/store_link.hpp

@@ -62,7 +62,7 @@ synod_mutants(NAME service MUTANTS calls_forget_attempts calls_leave_late_copies
   sessions_rest_for_ever OM13 protocol_proposed_once upgrade_forgets_learners upgrade_forgets_the_absent
   diverged_node_restarts minority_keeps_serving voter_changes_its_disk earlier_holders_count
     lagging_peers_reject_generations rejections_forget_attempts replay_hashes_every_marker
-  cancelled_queries_stay held_query_blocks_its_order joins_at_stale_commit renewals_open_one_session)
+  clients_choose_any_cluster cancelled_queries_stay held_query_blocks_its_order joins_at_stale_commit renewals_open_one_session)
 synod_mutants(NAME resilience MUTANTS
   all_hosts_are_ejected attempts_outlive_the_call backoff_never_resets backoff_overflows
   bucket_forgets_parts bucket_overflows copies_are_free credits_never_expire
@@ -96,12 +96,13 @@ endif()
 if(TEST disk)
   synod_mutants(NAME disk MUTANTS
     commands_outrun_the_snapshot database_overtakes_the_log lease_ignores_drift load_precedes_the_snapshot
-    entries_overtake_answers loading_node_leads scans_cost_only_cpu
+    entries_overtake_answers imports_any_backup loading_node_leads scans_cost_only_cpu
     stale_reads_ignore_the_index stub_precedes_the_sync successor_ignores_lease)
 endif()
 if(TEST admin)
   synod_mutants(NAME admin MUTANTS every_client_administers exit_keeps_leases leases_have_no_owner
-    quota_blocks_draining)
+    admin_trusts_stale_nodes clients_mix_clusters recovery_forgets_its_lineage seal_rejects_nothing
+    snapshot_forgets_the_seal quota_blocks_draining)
 endif()
 if(TEST tls)
   synod_mutants(NAME tls MUTANTS tls_clients_are_nodes tls_reads_files_once)

@@ -28,6 +28,7 @@ struct shard_arguments {
   std::vector<std::uint32_t> shards;
   std::uint64_t era_floor = 0;
   bool is_partial = false;
+  bool is_final = false;
   bool is_empty = false;
   bool allows_other_cluster = false;
 };
@@ -70,9 +71,13 @@ void recreate(session const& in, shard_arguments const& given) {
 }
 
 void take_backup(session const& in, shard_arguments const& given) {
-  if (!given.is_partial)
-    return in.record(
-        {{"file", given.file}, {"bytes", synod::admin{in.client_options()}.backup(given.file)}});
+  if (given.is_final) in.confirm("Seal the cluster, so that it rejects all further commands?");
+  if (!given.is_partial) {
+    synod::admin cluster{in.client_options()};
+    return in.record({{"file", given.file},
+                      {"bytes", given.is_final ? cluster.final_backup(given.file)
+                                               : cluster.backup(given.file)}});
+  }
   require_shards(in, "backup --partial");
   auto const taken =
       sharded_admin{in.client_options()}.save(given.file, {.skips_unavailable_shards = true});
@@ -84,6 +89,14 @@ void take_backup(session const& in, shard_arguments const& given) {
              {"bytes", taken.bytes},
              {"missing_shards", number_list(taken.missing_shards)},
              {"omitted_transactions", taken.omitted_transactions}});
+}
+
+void unseal(session const& in) {
+  in.confirm("Accept commands again? No final backup of this cluster may be used afterwards.");
+  call_status const status = synod::admin{in.client_options()}.unseal().status();
+  if (status == call_status::not_supported) throw failure{"unseal: this service is sharded"};
+  if (status != call_status::done) fail("unseal", status);
+  in.record({{"sealed", "no"}});
 }
 
 void restore_backup(session const& in, shard_arguments const& given) {
@@ -221,7 +234,13 @@ void add_shard_commands(CLI::App& line, session& in) {
   backup->add_option("FILE", given->file)->required()->check(not_a_file_name);
   backup->add_flag("--partial", given->is_partial,
                    "leave out unavailable shards, and transactions in doubt");
+  backup
+      ->add_flag("--final", given->is_final,
+                 "for a move to disk: first seal the cluster, which then rejects commands")
+      ->excludes("--partial");
   in.on(backup, [&in, given] { take_backup(in, *given); });
+  in.on(line.add_subcommand("unseal", "abandon a move to disk, and accept commands again"),
+        [&in] { unseal(in); });
 
   CLI::App* const restore =
       line.add_subcommand("restore", "load a backup into a new sharded service");

@@ -93,6 +93,16 @@ class admin {
       adapters::detail::throw_backup_error(path, name_of(why));
     return backend_->backup(path);
   }
+  /// See `service::final_backup` and `service::unseal`. Only for plain services.
+  std::uint64_t final_backup(std::string const& path) {
+    if (call_status const why = connect(); why != call_status::done)
+      adapters::detail::throw_backup_error(path, name_of(why));
+    return backend_->final_backup(path);
+  }
+  reply<void> unseal() {
+    call_status const why = connect();
+    return why == call_status::done ? backend_->unseal() : why;
+  }
 
  private:
   /// Finds out which kind the service is.

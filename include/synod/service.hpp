@@ -80,6 +80,13 @@ class basic_service : protected adapters::running_host {
                      std::source_location by = std::source_location::current()) {
     return node().backup(path, std::min<duration>(timeout, hours(1)), by);
   }
+  /// Like `backup`, but first seals the cluster: from then on every node ends commands as `sealed`,
+  /// also after a restart. Only such a backup moves to disk (docs/disk-adoption.md). If it fails,
+  /// repeat it, or call `unseal`.
+  backup_info final_backup(std::string const& path, clamped_duration timeout = seconds(10),
+                           std::source_location by = std::source_location::current()) {
+    return node().backup(path, std::min<duration>(timeout, hours(1)), by, true);
+  }
   /// For code that runs in the loop of the service.
   adapters::service_node<Machine>& node() const noexcept {
     return static_cast<adapters::service_node<Machine>&>(host());
@@ -169,6 +176,11 @@ class service : public basic_service<detail::any_typed_machine>, public replicat
   {
     host().change_nodes(list, by);
   }
+  /// Abandons a move: the cluster accepts commands again. Delete its final backups first, because
+  /// they lack what follows. Blocks. Repeat it after `unknown`.
+  reply<void> unseal(std::source_location by = std::source_location::current()) {
+    return detail::limit_calls<Machine>{*this, by}.set_seal(false);
+  }
 };
 
 /// The same of a machine that works on bytes (machine/state_machine.hpp), such as `machine::kv`.
@@ -195,6 +207,9 @@ class service<Machine, Core> : public basic_service<Machine>, public replicated<
     requires reconfigurable<Core>
   {
     this->host().change_nodes(list, by);
+  }
+  reply<void> unseal(std::source_location by = std::source_location::current()) {
+    return detail::limit_calls<byte_machine>{*this, by}.set_seal(false);
   }
 };
 

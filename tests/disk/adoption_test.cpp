@@ -63,14 +63,15 @@ TEST_CASE("a founder with other records stops, keeps them, and starts on the rig
   CHECK(has_value(*found(3, "same"), "a", "same+"));
 }
 
-TEST_CASE("a service in memory moves to disk through a backup") {
+TEST_CASE("a service in memory moves to disk through a final backup") {
   std::size_t const calls = GENERATE(1U, 50U);  // without a snapshot, and with one
   site const old;
   service<memory_store> running{old.options(1)};
   for (std::size_t i = 0; i < calls; ++i) REQUIRE(running.call(append{"a", "x"}).done());
-  running.backup(old.here / "backup");
+  running.final_backup(old.here / "backup");
+  CHECK(running.call(append{"a", "late"}).status() == call_status::sealed);
   running.stop();
-  CHECK(mentions(old.error_at_start<importing_store>(), "restore a backup"));
+  CHECK(mentions(old.error_at_start<importing_store>(), "restore a final backup"));
 
   site const at;
   restore_backup(old.here / "backup", at.options(1));
@@ -78,6 +79,37 @@ TEST_CASE("a service in memory moves to disk through a backup") {
   CHECK(at.start<importing_store>(1)->call(append{"a", "x"}).value() == calls + 1);
   auto const first = at.start(1);
   CHECK(has_value(*at.start(2, 2, true), "a", std::string(calls + 1, 'x')));
+}
+
+TEST_CASE("an ordinary backup moves only by way of a cluster in memory", "[imports_any_backup]") {
+  site const old;
+  {
+    service<memory_store> running{old.options(1)};
+    running.final_backup(old.here / "abandoned");
+    REQUIRE(running.unseal());
+    REQUIRE(running.call(append{"a", "x"}).done());
+    running.backup(old.here / "ordinary");
+  }
+  site const between;
+  restore_backup(old.here / "ordinary", between.options(1));
+  CHECK(mentions(between.error_at_start<importing_store>(), "a backup that is not final"));
+  service<memory_store>{between.options(1)}.final_backup(old.here / "final");
+
+  site const at;
+  restore_backup(old.here / "final", at.options(1));
+  CHECK(at.start<importing_store>(1)->call(get{"a"}).value() == "x");
+}
+
+TEST_CASE("stored formats: a seal in the log and in a snapshot") {
+  stored_fixture const stored{"sealed-1"};
+  service<memory_store> sealed{
+      {.id = 1, .peers = "1=127.0.0.1:0", .data = stored / "log", .events = {}}};
+  CHECK(sealed.call(append{"a", "y"}).status() == call_status::sealed);
+  for (char const* const name : {"in-log.backup", "in-snapshot.backup"}) {
+    site const at;
+    restore_backup(stored / name, at.options(1));
+    CHECK(at.start<importing_store>(1)->call(get{"a"}).value() == "x");
+  }
 }
 
 TEST_CASE("a migration waits for all nodes, and continues after a failure") {

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: BSL-1.0
-// Any bytes as a history claim and as a history or join note: what is accepted survives a round
-// trip.
+// Any bytes as a history claim, a cluster identity, and a history or join note: what is accepted
+// survives a round trip.
 #include "synod/node/detail/plain/history_claim.hpp"
 
 #include <algorithm>
@@ -10,6 +10,7 @@
 #include <span>
 #include <string>
 
+#include "synod/node/detail/cluster_identity.hpp"
 #include "synod/node/detail/plain/join_barrier.hpp"
 #include "synod/node/detail/plain/member_table.hpp"
 
@@ -18,6 +19,10 @@ extern "C" int LLVMFuzzerTestOneInput(std::uint8_t const* data, std::size_t size
   auto const bytes = std::as_bytes(std::span{data, size});
   if (auto const claim = node::decode_claim(bytes)) {
     auto const again = node::encode_claim(*claim);
+    if (again.size() > size || !std::equal(again.begin(), again.end(), bytes.begin())) std::abort();
+  }
+  if (auto const identity = node::decode_identity(bytes)) {
+    auto const again = node::encode_identity(*identity);
     if (again.size() > size || !std::equal(again.begin(), again.end(), bytes.begin())) std::abort();
   }
   if (auto const history = node::parse_history({reinterpret_cast<char const*>(data), size})) {

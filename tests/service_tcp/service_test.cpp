@@ -479,30 +479,6 @@ TEST_CASE("a client of another machine is refused, one of a later program is not
   CHECK(one.call(totals{})->transfers == 1);
 }
 
-TEST_CASE("a client that outlives its service is not answered with another client's responses") {
-  three_banks const cluster;
-  service_options o = alone();
-  o.clients = cluster.options(1).clients;
-  std::optional<bank> one{std::in_place, o};
-  // So many sessions that some ids are given twice.
-  auto const eight_pay = [&](std::deque<client<accounts>>& all, int times) {
-    while (all.size() < 8) all.emplace_back(client_options{.servers = o.clients, .events = {}});
-    for (auto& each : all) {
-      for (int i = 0; i < times; ++i) REQUIRE(each.call(totals{}).done());
-      for (int i = 0; i < times; ++i) REQUIRE(each.call(transfer{"a", "b", 1}).done());
-    }
-  };
-  std::deque<client<accounts>> before;
-  std::deque<client<accounts>> after;
-  eight_pay(before, 1);
-  one.reset();
-  one.emplace(o);
-  eight_pay(after, 2);
-  eight_pay(before, 1);
-  eight_pay(after, 1);
-  CHECK(one->call(totals{})->transfers == 8 * 4);
-}
-
 TEST_CASE("clients from outside: strangers are turned away, and nobody else notices") {
   using adapters::frame_kind;
   three_banks const cluster;

@@ -282,6 +282,31 @@ TEST_CASE_METHOD(store_rig, "sharded restore: a client that outlives it is told"
   CHECK(std::set(leases.begin(), leases.end()).size() == leases.size());
 }
 
+TEST_CASE_METHOD(dispenser_rig, "sharded client: leaves its cluster only for a restore of it",
+                 "[clients_mix_clusters]") {
+  start({1, 2, 3});
+  service.call("a", take_number{}).value();
+  synod::backup(service, file);
+  std::string const own = std::exchange(file, file + "-other");
+
+  start_empty();
+  CHECK(service.call("a", take_number{}).not_done());
+  CHECK(
+      has_reported("it belongs to another cluster than the one that this client has used at h:2"));
+  synod::backup(connect(), file);
+  start_empty();
+  REQUIRE(restore_error().empty());
+  CHECK(service.call("a", take_number{}).not_done());
+
+  file = own;
+  bool const awaits_restore = GENERATE(false, true);
+  for (auto& [id, each] : hosts) each.options.awaits_restore = awaits_restore;
+  start_empty();
+  REQUIRE(restore_error().empty());
+  start({1, 2, 3});
+  CHECK(service.call("a", take_number{}).done());
+}
+
 TEST_CASE_METHOD(store_rig, "sharded restore: clients cannot use the shards that await it") {
   start({1, 2, 3});
   co::sharded_store const db{service};
@@ -289,6 +314,7 @@ TEST_CASE_METHOD(store_rig, "sharded restore: clients cannot use the shards that
   synod::backup(service, file);
   for (auto& [id, each] : hosts) each.options.awaits_restore = true;
   start_empty();
+  reset_clients();
   world.pass(seconds(3));
   CHECK(db.put("a", "early").status() == call_status::shard_unavailable);
   CHECK(db.get("a").not_done());
@@ -314,6 +340,7 @@ TEST_CASE_METHOD(rig_for<synod::test::flag_board>, "sharded restore: wakes the q
   service.call("a", synod::test::raise_flag{"a"}).value();
   synod::backup(service, file);
   start_empty();
+  reset_clients();
   auto const has_seen = std::make_shared<bool>(false);
   service.call("a", synod::test::await_flag{"a"},
                [has_seen](auto const& flag) { *has_seen = flag.done(); });

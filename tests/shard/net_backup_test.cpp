@@ -19,6 +19,7 @@ struct backup_rig : blob_rig {
   }
   void start_empty() {
     for (std::size_t const id : {1U, 2U, 3U}) wipe(id);
+    reset_clients();
     start({1, 2, 3});
   }
   static std::string error_of(std::function<void()> const& attempt) {

@@ -104,6 +104,12 @@ class net_rig {
     process.client->start();
     return clients_.emplace_back(process.calls());
   }
+  /// As if they were restarted, so that they accept a cluster that is created again.
+  void reset_clients() {
+    for (shard_process& each : processes_) {
+      if (each.client) each.client->forget_cluster();
+    }
+  }
   void kill_all() {
     for (shard_process& each : processes_) each.kill(false);
   }

@@ -54,6 +54,7 @@ struct upgrade_rig : net_rig {
       wipe(id);
       install<Machine>(id);
     }
+    reset_clients();
     for (std::size_t const id : older) hosts[id].machine = hosts[id].machine.without_schemas();
     start({1, 2, 3});
   }

@@ -157,7 +157,8 @@ class consumer {
           queue_calls::settle{delivery.receipts, delivery.run(handler, *batch)}, token);
       bool const lacks_room = status == call_status::queue_full ||
                               status == call_status::over_quota ||
-                              status == call_status::disk_full || status == call_status::log_full;
+                              status == call_status::disk_full || status == call_status::log_full ||
+                              status == call_status::sealed;
       if (status == call_status::done) delivery.take();
       if (lacks_room) client_->finish(queue_calls::release{delivery.take(), seconds(1)}, token);
       return status;

@@ -42,6 +42,12 @@ using synod::operator<<;
 namespace detail {
 /// Begins an entry that sets the duration of read leases, in 8 bytes of nanoseconds.
 inline constexpr std::byte read_lease_verb{0x82};
+/// Begins an entry that sets or lifts the seal of a final backup, as a bool. The `session` of the
+/// response is its index. A `bad_command` until `one_history_version` is in force.
+inline constexpr std::byte seal_verb{0x88};
+/// The `response` beside `disk_full` that makes it a rejection by the seal. Clients of 0.3.0 cannot
+/// read a new status, and report this one as `log_full`.
+inline constexpr std::byte sealed_mark[] = {std::byte{2}};
 }  // namespace detail
 
 /// Opens a session, whose id is the `context::index` of this command. It ends when so much
@@ -137,6 +143,13 @@ struct session_response {
   std::uint64_t sequence = 0;           ///< of a request
   std::span<std::byte const> response;  ///< the inner machine's, to a request that was executed
 };
+
+namespace detail {
+constexpr bool is_sealed(session_response const& said) noexcept {
+  return said.status == session_status::disk_full && said.response.size() == 1 &&
+         said.response[0] == sealed_mark[0];
+}
+}  // namespace detail
 
 }  // namespace synod::inline SYNOD_ABI::machine
 

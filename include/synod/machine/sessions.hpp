@@ -77,6 +77,10 @@ class sessions {
     if (detail::without_stamp(command).size() != command.size())
       return history_access::apply_stamped(*this, index, command, out);
     if (progress_.has_new_limits) progress_.require_snapshot(index);
+    if (SYNOD_MUTANT(seal_rejects_nothing, history_.is_sealed, false)) [[unlikely]] {
+      if (std::size_t const size = history_access::reject_if_change(*this, command, out))
+        return size;
+    }
     index.value += history_.index_offset;
     if (!command.empty() && command.front() == static_cast<std::byte>(session_verb::direct))
       return direct(index, command.subspan(1), out);
@@ -102,6 +106,7 @@ class sessions {
     if (protocol_ != 0) fold.number(protocol_);
     if (cluster_id_ != 0) fold.number(cluster_id_);
     if (history_.era_floor != 0) fold.number(history_.era_floor);
+    if (history_.is_sealed) fold.number(1);
     fold.number(open_.size());
     open_.for_each([&](session const& each) { each.add_to(fold); });
     return fold.value();
@@ -245,7 +250,8 @@ class sessions {
                      history_.has_limits);
     }
     if (history_.has_limits) history_access::save_settings(*this, history);
-    detail::save(now_, nodes_, protocol_, cluster_id_, history, open_, out, history_.read_lease);
+    detail::save(now_, nodes_, protocol_, cluster_id_, history, open_, out, history_.read_lease,
+                 SYNOD_MUTANT(snapshot_forgets_the_seal, history_.is_sealed, false));
   }
 
   static session_response answered(session_status status, log_index session = {}) noexcept {
@@ -261,6 +267,8 @@ class sessions {
     auto const body = command.subspan(1);
     if (command.front() == detail::read_lease_verb)
       return answered(history_access::set_read_lease(*this, body));
+    if (command.front() == detail::seal_verb)
+      return answered(history_access::set_seal(*this, body), index);
     switch (auto const verb = static_cast<session_verb>(command.front())) {
       case session_verb::open: return on<session_open>(index, body);
       case session_verb::request: return on<session_request>(index, body, out);
@@ -270,7 +278,7 @@ class sessions {
       case session_verb::nodes: return take_nodes(body, false);
       case session_verb::amend_nodes: return take_nodes(body, true);
       case session_verb::protocol: return take_protocol(body);
-      case session_verb::cluster_id: return answered(take_cluster_id(body));
+      case session_verb::cluster_id: return answered(history_access::set_cluster_id(*this, body));
       case session_verb::initial_state:
       case session_verb::settings:
       case session_verb::era:
@@ -369,16 +377,6 @@ class sessions {
     if (protocol_ != 0 && protocol_ < history_version) history_.has_limits = false;
     history_access::store_members(*this);
     return answered(session_status::ok);
-  }
-  session_status take_cluster_id(std::span<std::byte const> body) noexcept {
-    synod::detail::byte_reader from{body};
-    std::uint64_t id = 0;
-    std::uint64_t expected = 0;
-    bool const is_valid = from.get(id) && from.get(expected) && from.at() == body.size() && id != 0;
-    if (!is_valid || protocol_ < cluster_id_version) return session_status::bad_command;
-    if (expected != cluster_id_) return session_status::stale;
-    cluster_id_ = id;
-    return session_status::ok;
   }
   // A `session_nodes` or a `session_amend_nodes`. Until all nodes know the second, this one does
   // with it what older programs do.

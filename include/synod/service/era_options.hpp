@@ -27,6 +27,15 @@ struct era_options {
 
 namespace detail {
 
+/// The part of a plain service's cluster ID that a restore or a recovery keeps, so that clients
+/// recognize the successor. 0: it had no ID then.
+constexpr std::uint64_t lineage_of(std::uint64_t cluster_id) noexcept { return cluster_id >> 32; }
+constexpr std::uint64_t successor_id(std::uint64_t cluster_id, std::uint64_t entropy) noexcept {
+  std::uint64_t id = lineage_of(cluster_id) << 32 | ((entropy ^ entropy >> 32) & 0xffff'ffff);
+  while (id == 0 || id == cluster_id) id = (id & ~std::uint64_t{3}) | ((id + 1) & 3);
+  return id;
+}
+
 inline std::uint64_t unix_microseconds() noexcept {
   auto const count = std::chrono::duration_cast<std::chrono::microseconds>(
                          std::chrono::system_clock::now().time_since_epoch())

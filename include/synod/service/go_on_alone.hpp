@@ -5,6 +5,7 @@
 #include "synod/base/detail/suspend_macros.inc"
 
 #include <algorithm>
+#include <charconv>
 #include <cstddef>
 #include <cstdint>
 #include <optional>
@@ -71,7 +72,11 @@ inline error force_alone(any_log& log, basic_recovered_log<largest_group_size> c
   if (log.note(conflict_note)) log.put_note(conflict_note, "");
   if (log.note(divergence_note)) log.put_note(divergence_note, "");
   log.put_note(members_note, std::to_string(fresh.ballot.value) + " 0");  // an empty table
-  log.put_note(history_note, std::to_string(entropy));
+  std::string const history = log.note(history_note).value_or("");
+  std::uint64_t former_id = 0;
+  (void)std::from_chars(history.data(), history.data() + history.size(), former_id);
+  if (SYNOD_MUTANT(recovery_forgets_its_lineage, false, true)) former_id = entropy;
+  log.put_note(history_note, std::to_string(successor_id(former_id, entropy)));
   return log.sync();
 }
 

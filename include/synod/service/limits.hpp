@@ -90,6 +90,12 @@ class limit_calls {
         machine::session_verb::set_limit, std::as_bytes(std::span{name}), value);
     return response ? read_limit_change(*response) : response.status();
   }
+  /// See `basic_service::final_backup`. `not_understood` until all nodes know seals.
+  reply<void> set_seal(bool is_sealed) const {
+    reply<bytes> const response =
+        send<delivery::entry_at_most_once>(machine::detail::seal_verb, is_sealed);
+    return response ? read_limit_change(*response) : response.status();
+  }
   template <delivery How>
   reply<bytes> send(auto const&... fields) const {
     static constexpr call_type type{

@@ -73,6 +73,7 @@ class call_oracle final : private reply_handler {
     if (call.effect == after) return;
     chain_prefix& states = histories_[after.history].states;
     if (call.effect.length == after.length) return violate("changes its outcome", number);
+    if (sealed_history_ == after.history) return violate("was executed after the seal", number);
     if (after.length != states.size() + 1) return violate("forks its history", number);
     if (call.effect.length != 0) return violate("was executed twice", number);
     if (call.is_not_done) return violate("was executed after it ended as not done", number);
@@ -112,10 +113,25 @@ class call_oracle final : private reply_handler {
     if (history != nullptr && history->exposed_more_than(held.length, began))
       facts_->violate_consensus("backup: misses a write that was visible before it began");
   }
+  /// Commands may end as `sealed` from now on.
+  void begin_move() { is_moving_ = may_be_sealed_ = true; }
+  /// No command may follow a final backup, unless the move has been abandoned.
+  void check_final_backup(chain_state const& held) {
+    if (!is_moving_ || held.length == 0) return;
+    sim_.count("seen: a final backup");
+    sealed_history_ = held.history;
+    if (histories_[held.history].states.size() > held.length)
+      facts_->violate_consensus("backup: a command was executed after the seal");
+  }
+  void abandon_move() {
+    is_moving_ = false;
+    sealed_history_.reset();
+  }
   /// From now on, every execution and response must extend the kept prefix.
   void recovered(group_facts& successor, recovery_facts const& recovery) {
     chain_prefix const& kept = recovery.kept;
     facts_ = &successor;
+    abandon_move();
     era_floor_ = recovery.era_floor;
     first_in_era_ = calls_.size();
     numbers_.recovered(recovery.how);
@@ -184,6 +200,9 @@ class call_oracle final : private reply_handler {
       if (status == call_status::over_quota) sim_.count("seen: a write rejected by the quota");
       if (status == call_status::over_quota && !facts_->features.has_quota)
         violate("is over a quota that no node has", number);
+      if (status == call_status::sealed) sim_.count("seen: a write rejected by the seal");
+      if (status == call_status::sealed && (!may_be_sealed_ || call.how == delivery::question))
+        violate("is rejected by a seal that does not apply to it", number);
       if (status == call_status::log_full) sim_.count("seen: a write rejected at the log's cap");
       if (status == call_status::log_full && !facts_->features.has_quota &&
           !sim_.outcome().counts.contains("fault: large entries"))
@@ -293,6 +312,9 @@ class call_oracle final : private reply_handler {
   std::map<std::uint64_t, history_record> histories_;
   std::vector<std::size_t> limit_changes_;  // the calls that are done
   std::optional<std::uint64_t> origin_;
+  std::optional<std::uint64_t> sealed_history_;
+  bool is_moving_ = false;
+  bool may_be_sealed_ = false;
   std::uint64_t era_floor_ = 0;
   std::size_t first_in_era_ = 0;  // among the calls
 };

@@ -6,7 +6,9 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <utility>
+#include <vector>
 
 #include "synod/base/abi.hpp"
 #include "synod/node/detail/plain/service_client.hpp"
@@ -16,25 +18,29 @@
 namespace synod::inline SYNOD_ABI::detail::node_sim {
 
 /// Runs the real `service_client` on host 0, behind a load balancer that picks a node for each
-/// dial.
+/// dial. Most clients list the balancer twice, and a stale address too.
 class simulated_client final : public caller,
                                private simulated_driver,
                                private adapters::detail::peer_network {
  public:
-  /// `find_node` returns the address of a running member's client port, if there is one.
+  using node_finder = std::function<std::optional<adapters::peer_address>()>;
+
+  /// The finders return the address of a running node's client port, if there is one: of this
+  /// service, and of an unrelated one with the same name and types.
   simulated_client(world& in, network& net, call_oracle& oracle, program_types types,
-                   std::function<std::optional<adapters::peer_address>()> find_node)
+                   node_finder find_node, node_finder find_foreign_node)
       : simulated_driver(in, {}),
         net_(net),
         oracle_(oracle),
         find_node_(std::move(find_node)),
+        find_foreign_node_(std::move(find_foreign_node)),
         calls_(seconds(60), milliseconds(100), {.window = 4, .max_sessions = 2, .seed = in.bits()}),
         client_(node_, calls_,
-                {{{"balancer", 1}},
+                {draw_servers(in),
                  service_options{}.cluster,
                  {},
                  nullptr,
-                 {},
+                 [this](std::string_view event) { on_event(event); },
                  [this] { turn(); },
                  {},
                  types}) {
@@ -46,12 +52,29 @@ class simulated_client final : public caller,
     oracle_.submit(*this, calls_, how, is_ordered, now() + sim_.up_to(seconds(4)), must_fit);
     turn();
   }
+  void add(outstanding_call const& call, std::span<std::byte const> bytes) {
+    calls_.add(call, bytes);
+    turn();
+  }
+  /// What an operator does after replacing the cluster by one that may be unrelated.
+  void restart() {
+    client_.forget_cluster();
+    responses_at_restart_ = calls_.responses();
+  }
   /// Requests in flight still arrive; responses are lost.
   void disconnect() {
     for (std::size_t host = 1; host < max_hosts; ++host) endpoint_->reset_links_to(host);
   }
 
  private:
+  static std::vector<adapters::peer_address> draw_servers(world& in) {
+    if (in.one_in(4)) return {{"balancer", 1}};
+    return {{"balancer", 1}, {"balancer", 2}, {"stale", 1}};
+  }
+  void on_event(std::string_view event) {
+    if (event.starts_with("rejects stale")) sim_.count("seen: a client rejects another cluster");
+    if (event.starts_with("asks stale")) sim_.fail("clients: one mixes two clusters");
+  }
   void turn() {
     client_.serve(now());
     if (auto const due = calls_.next_deadline()) alarm_.set(*due);
@@ -68,7 +91,11 @@ class simulated_client final : public caller,
   std::uint16_t port() const override { return 0; }
   void start_accepting() override {}
   void dial(adapters::peer_location const& to) override {
-    adapters::peer_address const at = find_node_().value_or(to.at);
+    // A client that has reached only the other cluster cannot know better.
+    bool const is_stale = to.at.host == "stale";
+    bool const is_reachable = !is_stale || calls_.responses() != responses_at_restart_;
+    adapters::peer_address const at =
+        is_reachable ? (is_stale ? find_foreign_node_ : find_node_)().value_or(to.at) : to.at;
     route& responses = net_.between(at.port % 10, 0);
     responses.slow_until = sim_.now() + seconds(2);
     responses.ns_per_byte = sim_.up_to(microseconds(500)).ns;
@@ -79,7 +106,9 @@ class simulated_client final : public caller,
 
   network& net_;
   call_oracle& oracle_;
-  std::function<std::optional<adapters::peer_address>()> find_node_;
+  node_finder find_node_;
+  node_finder find_foreign_node_;
+  std::uint64_t responses_at_restart_ = 0;
   network::endpoint* endpoint_ = nullptr;
   outstanding_calls calls_;
   adapters::detail::service_client client_;

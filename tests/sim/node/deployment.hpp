@@ -2,6 +2,7 @@
 // One service across its recoveries: the successive clusters, the backups and the remote clients.
 #pragma once
 
+#include <array>
 #include <cstddef>
 #include <cstdint>
 #include <deque>
@@ -15,6 +16,7 @@
 #include "synod/base/abi.hpp"
 #include "synod/node/checked_options.hpp"
 #include "synod/node/node_notes.hpp"
+#include "tests/sim/node/admin_oracle.hpp"
 #include "tests/sim/node/client.hpp"
 #include "tests/sim/node/operator.hpp"
 #include "tests/sim/node/recovery.hpp"
@@ -32,6 +34,7 @@ class deployment {
   }
 
   std::function<void()> on_recovery = [] {};
+  deployment* neighbor = nullptr;  ///< an unrelated service, at the stale address of the clients
 
   simulated_group& group() { return groups_.back(); }
   group_operator& admin() { return operators_.back(); }
@@ -40,14 +43,28 @@ class deployment {
 
   void add_clients() {
     while (clients_.size() < 2)
-      clients_.emplace_back(sim_, net_, group().calls(), group().kind.client_types(),
-                            [this] { return node_for_client(); });
+      clients_.emplace_back(
+          sim_, net_, group().calls(), group().kind.client_types(),
+          [this] { return node_for_client(); }, [this] { return foreign_node(); });
   }
-  void take_backup() {
+  void send_membership_command() {
+    if (clients_.empty() || sim_.one_in(2))
+      return admin_oracle_.ask_at_node(group(), admin().any_node());
+    admin_oracle_.ask_by_client(group(), cluster_id_, clients_[sim_.below(clients_.size())]);
+  }
+  /// Begins a move to disk under load, repeats its backup, and abandons it after `span`.
+  void seal_for(duration span) {
+    group().calls().begin_move();
+    take_backup(true);
+    sim_.after(sim_.up_to(duration{span.ns / 2}), [this] { take_backup(true); });
+    sim_.after(span, [this] { unseal(); });
+  }
+  void take_backup(bool is_final = false) {
     node_slot const& slot = group().slots[admin().any_node()];
-    if (!slot.is_up() || !slot.run->service->begin_backup(backup_timeout)) return;
+    if (!slot.is_up() || !slot.run->service->begin_backup(backup_timeout, is_final)) return;
     duration const patience = sim_.one_in(4) ? sim_.up_to(milliseconds(100)) : seconds(2);
-    continue_backup(*slot.run, std::make_shared<backup_copy>(), sim_.now(), sim_.now() + patience);
+    continue_backup(*slot.run, std::make_shared<backup_copy>(), sim_.now(), sim_.now() + patience,
+                    is_final);
   }
   /// What an operator does when lost disks have stopped the cluster. False if no log is left.
   bool repair() {
@@ -110,27 +127,47 @@ class deployment {
   };
 
   void continue_backup(member_run& run, std::shared_ptr<backup_copy> const& copy, instant began,
-                       instant until) {
+                       instant until, bool is_final) {
     if (!run.is_up() || sim_.now() > until) {
       if (run.is_up()) run.service->end_backup();
       return record(run.disk->node, "fault: interrupted backup");
     }
     if (!run.service->continue_backup(virtual_unix_microseconds(sim_) - 1000, *copy)) {
       return sim_.after(sim_.up_to(milliseconds(30)),
-                        [=, this, &run] { continue_backup(run, copy, began, until); });
+                        [=, this, &run] { continue_backup(run, copy, began, until, is_final); });
     }
     run.service->end_backup();
     record(run.disk->node, "seen: a backup");
     group().calls().check_backup(run, copy->held, began);
+    if (is_final) group().calls().check_final_backup(copy->held);
     backups_.push_back(
         {std::move(copy->file), group().calls().prefix_up_to(copy->held), copy->has_snapshot});
+  }
+  /// A seal that was logged during a fault may be committed much later.
+  void unseal() {
+    group().calls().abandon_move();
+    constexpr std::array entry{machine::detail::seal_verb, std::byte{0}};
+    for (std::size_t id = 1; id < max_hosts; ++id) {
+      node_slot const& slot = group().slots[id];
+      if (!slot.is_up() || !slot.run->service->view().is_sealed) continue;
+      slot.run->service->add(
+          {.how = delivery::entry_at_most_once, .until = group().host(id).now() + backup_timeout},
+          entry);
+      slot.run->service->turn();
+    }
+    sim_.after(milliseconds(200), [this] { unseal(); });
   }
   /// Returns the empty disk of the new cluster's first node, which starts soon.
   disk_record& replace_cluster(char const* how, chain_prefix const& kept, std::size_t id,
                                std::size_t last_id) {
     group().retire();
     on_recovery();
-    for (simulated_client& client : clients_) client.disconnect();
+    // Otherwise the clients must follow by themselves.
+    may_have_two_histories_ = may_have_two_histories_ || !is_intact(group());
+    for (simulated_client& client : clients_) {
+      if (may_have_two_histories_) client.restart();
+      client.disconnect();
+    }
     cluster_id_ = 0;
     groups_.emplace_back(group(), recovery_facts{how, virtual_unix_microseconds(sim_), kept});
     disk_record& disk = *group().install(id, {id}, false).disk;
@@ -147,6 +184,12 @@ class deployment {
     if (id == 0 || id != cluster_id_) return std::nullopt;
     return adapters::detail::read_address("clients", group().client_address_of(slot.disk->node));
   }
+  /// A client cannot tell whether the recovery of a cluster without an ID is its own.
+  std::optional<adapters::peer_address> foreign_node() {
+    if (neighbor == nullptr || neighbor->is_recovered()) return std::nullopt;
+    return adapters::detail::read_address(
+        "clients", neighbor->group().client_address_of(neighbor->admin().any_node()));
+  }
   void record(std::size_t id, std::string_view what) {
     sim_.count(what);
     group().trace(id, what);
@@ -155,6 +198,8 @@ class deployment {
   world& sim_;
   network& net_;
   instant healed_;
+  admin_oracle admin_oracle_;  // outlives the calls that it handles
+  bool may_have_two_histories_ = false;
   std::deque<simulated_group> groups_;
   std::deque<group_operator> operators_;
   std::deque<simulated_client> clients_;

@@ -71,6 +71,11 @@ class progress_check {
     simulated_group const& group = service_.group();
     std::string why = group.overdue();
     if (!why.empty() || !can_progress(group)) return why;
+    for (node_slot const& slot : group.slots) {
+      if (!is_healthy(slot)) continue;
+      service_view const view = slot.run->service->view();
+      if (view.role.leads && view.is_sealed) return "progress: the seal cannot be lifted";
+    }
     why = missing_progress(group, wanted_, healed_);
     // With tiny limits, a node may have no room for them.
     if (!why.empty() || !is_intact(group) || group.features.has_tiny_limits) return why;

@@ -64,6 +64,11 @@ constexpr mutant_with_symptom history_mutants[] = {
     {"full_snapshot_waits_for_the_core", "progress"},
     {"late_parts_miss_the_era", ""},
     {"short_calls_reach_the_log", "nobody sent"},
+    {"admin_trusts_stale_nodes", "decides from a stale node"},
+    {"clients_mix_clusters", "mixes two clusters"},
+    {"recovery_forgets_its_lineage", "a client completes no call"},
+    {"seal_rejects_nothing", "after the seal"},
+    {"snapshot_forgets_the_seal", ""},
     {"era_keeps_sessions", "both the lost history and the new era"}};
 
 /// These must fail a script.
@@ -145,6 +150,11 @@ constexpr std::string_view must_be_exercised[] = {"bootstrap: all",
                                                   "seen: progress beside lasting faults",
                                                   "seen: `never` rejects an empty disk",
                                                   "seen: a backup",
+                                                  "seen: a client rejects another cluster",
+                                                  "seen: a final backup",
+                                                  "seen: a membership command beside a stale node",
+                                                  "seen: a membership command fails",
+                                                  "seen: a write rejected by the seal",
                                                   "seen: a cluster with an ID outlasts a stray",
                                                   "seen: a command at a leader without a quorum",
                                                   "seen: a command under a changed limit",

@@ -32,6 +32,7 @@ struct service_view {
   bool is_loading = false;
   std::uint64_t memory_bytes = 0;  ///< of the log and the last snapshot
   chain_state state;               ///< empty while a database is being loaded
+  bool is_sealed = false;
 };
 
 struct backup_copy {
@@ -49,7 +50,7 @@ class running_service {
   virtual void amend_nodes(adapters::node_list const& added, node_id removed) = 0;
   virtual void hand_over(node_id to) = 0;
   /// False if the previous backup has not ended.
-  virtual bool begin_backup(duration timeout) = 0;
+  virtual bool begin_backup(duration timeout, bool is_final = false) = 0;
   /// Takes the next step of `backup_runner`. True once the copy is whole.
   virtual bool continue_backup(std::uint64_t unix_microseconds, backup_copy& into) = 0;
   virtual void end_backup() = 0;

@@ -15,8 +15,10 @@
 #include <vector>
 
 #include "synod/base/abi.hpp"
+#include "synod/node/detail/admin_calls.hpp"
 #include "synod/node/detail/plain/backup_source.hpp"
 #include "synod/node/detail/plain/client_table.hpp"
+#include "synod/node/detail/plain/plain_identity.hpp"
 #include "synod/node/detail/plain/replica_group.hpp"
 #include "synod/sim/detail/simulated_member.hpp"
 #include "tests/sim/node/service.hpp"
@@ -86,10 +88,11 @@ class simulated_service final : public running_service,
     turn();
   }
 
-  bool begin_backup(duration timeout) override {
+  bool begin_backup(duration timeout, bool is_final) override {
     if (barrier_.is_pending() || std::exchange(is_backing_up_, true)) return false;
     if (auto* const disk = disk_of(group_.state())) disk->pin_snapshot(true);
-    barrier_.start(calls_, backup_order, host_.now() + timeout, group_.member().metrics(0));
+    barrier_.start(calls_, backup_order, host_.now() + timeout, group_.member().metrics(0),
+                   is_final);
     turn();
     return true;
   }
@@ -118,6 +121,8 @@ class simulated_service final : public running_service,
   void turn() override {
     if (is_stopped_) return;
     group_.serve(host_.now());
+    if (group_.member().is_running())
+      clients_->port().announce_identity(adapters::detail::identity_version(group_.member()));
     if (auto const due = calls_.next_deadline()) alarm_.set(*due);
   }
   void stop() override {
@@ -138,7 +143,8 @@ class simulated_service final : public running_service,
             member->counters().snapshots_installed,
             member->applied() < member.log().base().index,
             member.group().logged.bytes + (held ? held->bytes : 0),
-            state_of_(group_.state().inner())};
+            state_of_(group_.state().inner()),
+            machine::sessions<Machine>::history_access::of(group_.state()).is_sealed};
   }
   adapters::node_list const& nodes() const override { return group_.member().nodes(); }
   std::string unready() const override { return group_.unready(); }
@@ -179,6 +185,14 @@ class simulated_service final : public running_service,
       if (said && said->status == machine::session_status::ok) setup_.on_session(said->session);
     }
     clients_->on_answer(id, what);
+  }
+  adapters::detail::cluster_identity identity() const override {
+    return adapters::detail::identity_of(group_.member());
+  }
+  std::optional<std::vector<std::byte>> administer(std::span<std::byte const> query) override {
+    if (!adapters::detail::has_admin_prefix(query)) return std::nullopt;
+    return adapters::detail::with_admin_prefix(adapters::detail::node_status{
+        .id = setup_.options.id, .applied = group_.member()->applied().value});
   }
   void cancel_query(ticket id) noexcept override { group_.member().cancel_query(id); }
   std::size_t max_proposal_bytes() const noexcept override {

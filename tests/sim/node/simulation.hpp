@@ -39,6 +39,7 @@ class node_simulation final : private fault_target {
     if (groups == 2) sim_.count("feature: two groups");
     for (std::size_t number = 1; number <= groups; ++number)
       services_.emplace_back(sim_, hosts_, kind, features_, number, healed_);
+    if (groups == 2) services_[0].neighbor = &services_[1], services_[1].neighbor = &services_[0];
     if (features_.has_remote_clients) any_service().add_clients();
     if (kind.machine == machine_kind::coordination) users_.emplace(sim_, services_.front());
   }
@@ -69,6 +70,13 @@ class node_simulation final : private fault_target {
     if (sim_.one_in(8)) schedule_id_reuse();
     if (services_.front().group().kind.machine == machine_kind::disk) schedule_database_stalls();
     if (sim_.one_in(3)) schedule_setting_changes(any_service());
+    for (std::size_t n = sim_.one_in(2) ? sim_.below(12) : 0; n != 0; --n)
+      sim_.after(sim_.up_to(fault_phase), [this] { any_service().send_membership_command(); });
+    // The checks of coordination assume that renewals reach the state machine.
+    if (!users_ && sim_.one_in(6)) {
+      sim_.after(sim_.up_to(seconds(3)),
+                 [this] { any_service().seal_for(milliseconds(500 + sim_.below(1000))); });
+    }
   }
   void schedule_database_stalls() {
     while (sim_.one_in(2)) {

@@ -39,6 +39,7 @@
 #include "synod/node/checked_options.hpp"
 #include "synod/node/client_calls.hpp"
 #include "synod/node/detail/admin_calls.hpp"
+#include "synod/node/detail/plain/plain_identity.hpp"
 #include "synod/node/detail/plain/replica_group.hpp"
 #include "synod/node/detail/status_text.hpp"
 #include "synod/service/any_typed_machine.hpp"
@@ -159,6 +160,7 @@ class service_host final : public service_node<Machine>,
                       log_index min_index) noexcept override {
     node_.query_stale(id, query, min_index, flow);
   }
+  detail::cluster_identity identity() const override { return detail::identity_of(node_); }
   void cancel_query(ticket id) noexcept override { node_.cancel_query(id); }
   synod::detail::call_catalog const* catalog() const noexcept override { return &node_.calls; }
   void read_barrier(ticket id) noexcept override { node_.read_barrier(id); }
@@ -230,19 +232,22 @@ class service_host final : public service_node<Machine>,
       protocols.push_back(each.id == options_.id ? protocol_version : theirs);
       if (node_.space().is_disk_full({each.id})) full_disks.push_back(each.id);
     }
-    return {
-        options_.id,
-        now.who_leads.leader.value_or(node_id{}).value,
-        now.who_leads.ballot.value,
-        now.applied.value,
-        now.limits.state_bytes,
-        now.limits.quota_bytes,
-        group_.unready(),
-        std::move(members),
-        text_of_peers(nodes()),
-        {reinterpret_cast<char const*>(logged.data()), logged.size()},
-        synod::detail::shortage_text(full_disks, now.limits.is_over_quota, now.limits.is_log_full),
-        std::move(protocols)};
+    std::string shortage =
+        synod::detail::shortage_text(full_disks, now.limits.is_over_quota, now.limits.is_log_full);
+    if (machine::sessions<Machine>::history_access::of(state()).is_sealed)
+      synod::detail::add_cause(shortage, "a final backup has sealed the cluster");
+    return {options_.id,
+            now.who_leads.leader.value_or(node_id{}).value,
+            now.who_leads.ballot.value,
+            now.applied.value,
+            now.limits.state_bytes,
+            now.limits.quota_bytes,
+            group_.unready(),
+            std::move(members),
+            text_of_peers(nodes()),
+            {reinterpret_cast<char const*>(logged.data()), logged.size()},
+            std::move(shortage),
+            std::move(protocols)};
   }
   std::string prometheus_text() const override {
     synod::detail::metrics_writer own;
@@ -298,6 +303,8 @@ class service_host final : public service_node<Machine>,
 
   void serve(instant at) noexcept override {
     group_.serve(at);
+    if (clients_ && node_.is_running())
+      clients_->table().port().announce_identity(detail::identity_version(node_));
     this->note_metrics();
     if (ready_to_stop_ && !node_.hands_over()) may_stop();
   }

@@ -82,10 +82,11 @@ class service_node : public call_host {
   virtual detail::client_port* synod_client_port() { return nullptr; }
 
   /// See `basic_service::backup`. Not on the loop's thread.
-  backup_info backup(std::string const& path, duration timeout, std::source_location by) {
+  backup_info backup(std::string const& path, duration timeout, std::source_location by,
+                     bool is_final = false) {
     SYNOD_EXPECTS_OF(by, !loop_.get_executor().running_in_this_thread(),
                      "backup: would block the service's thread; use node().start_backup there");
-    return backups_->take(path, timeout);
+    return backups_->take(path, timeout, is_final);
   }
   /// Takes a backup in the background. `done` runs on the loop, with an empty string or the error,
   /// unless the node stops first. Throws `service_error` while another backup is in progress.

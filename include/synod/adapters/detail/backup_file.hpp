@@ -34,6 +34,15 @@ namespace synod::inline SYNOD_ABI::adapters::detail {
 [[noreturn]] inline void throw_backup_error(std::string const& path, int number = errno) {
   throw_backup_error(path, std::generic_category().message(number));
 }
+/// Why a final backup cannot begin.
+inline constexpr char const* cannot_seal =
+    "the cluster cannot be sealed until all its nodes have connected with a release after 0.3.0; "
+    "start, upgrade or remove the others";
+/// After the error of a final backup that may have logged its seal.
+inline constexpr char const* may_be_sealed =
+    ". The cluster may be sealed, and then rejects commands: repeat the final backup, or abandon "
+    "the move with unseal or `synodctl unseal`";
+
 inline void check_backup_io(std::string const& path, error const& outcome) {
   if (outcome.code == errc::ok) return;
   if (outcome.place == 0) throw_backup_error(path, outcome.what);

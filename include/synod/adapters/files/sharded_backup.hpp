@@ -228,7 +228,17 @@ inline sharded_backup_info load_shards(image_transfer& to,
   std::uint32_t const shards = backup_step(path, "connecting", to.connect());
   if (floor != 0) require_eras(to, path);
   sharded_backup_info info = stage_images(to, known, path, shards);
+  // Clients must not arrive at an empty service that serves them.
+  bool const holds_clients = to.awaits_restore();
+  auto const note_restore = [&] {
+    return to.note_restore(verified.cluster_id, floor != 0 ? floor : unix_microseconds());
+  };
+  if (holds_clients) backup_step(path, "recording the restore", note_restore());
   load_staged(to, info.missing_shards, path, floor);
+  if (!holds_clients && !note_restore())
+    throw_backup_error(path,
+                       "the service has been restored, but could not record its source; restart "
+                       "the clients of the old cluster");
   return info;
 }
 

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: BSL-1.0
-// Writes and applies the entries that record the initial state, change limits and begin an era.
+// Writes and applies the entries that record the initial state, change limits, seal and begin an
+// era.
 #pragma once
 
 #include "synod/base/detail/suspend_macros.inc"
@@ -55,6 +56,46 @@ class history_commands {
     if (!allows_read_lease(state) || body.size() != 8) return session_status::bad_command;
     reader{body}.get(state.history_.read_lease.ns);
     return session_status::ok;
+  }
+
+  static session_status set_cluster_id(Sessions& state, bytes body) noexcept {
+    reader from{body};
+    std::uint64_t id = 0;
+    std::uint64_t expected = 0;
+    bool const is_valid = from.get(id) && from.get(expected) && from.at_end() && id != 0;
+    if (!is_valid || state.protocol_ < cluster_id_version) return session_status::bad_command;
+    if (expected != state.cluster_id_) return session_status::stale;
+    state.cluster_id_ = id;
+    return session_status::ok;
+  }
+  static session_status set_seal(Sessions& state, bytes body) noexcept {
+    if (state.protocol_ < one_history_version || body.size() != 1 || body[0] > std::byte{1})
+      return session_status::bad_command;
+    state.history_.is_sealed = body[0] == std::byte{1};
+    return session_status::ok;
+  }
+  /// Of a sealed state. Responds to a command or a change of a limit, and returns the size; 0 for
+  /// any other entry. A retry still gets its stored response, and a node still announces its
+  /// version.
+  SYNOD_NOINLINE static std::size_t reject_if_change(Sessions const& state, bytes entry,
+                                                     std::span<std::byte> out) noexcept {
+    session_response response{session_status::disk_full, {}, 0, sealed_mark};
+    auto const is = [&](session_verb verb) {
+      return !entry.empty() && entry[0] == static_cast<std::byte>(verb);
+    };
+    if (auto const request = detail::request_in(entry)) {
+      if (state.has_reply(*request)) return 0;
+      response.session = request->session;
+      response.sequence = request->sequence;
+    } else if (is(session_verb::direct)) {
+      constexpr std::size_t at = Sessions::direct_head;
+      if (requires { state.inner_.has_agreed(); } && entry.size() >= at + 2 &&
+          (entry[at] & entry[at + 1]) == std::byte{0xff})  // `announcement_number`
+        return 0;
+    } else if (!is(session_verb::set_limit)) {
+      return 0;
+    }
+    return synod::detail::respond(response, out);
   }
 
   /// Entries up to here must be compacted: they would be replayed from another initial state, or
@@ -300,6 +341,7 @@ class history_commands {
       return session_status::bad_command;
     if (begun.floor <= history.era_floor) return session_status::stale;
     state.progress_.is_unused = false;
+    history.is_sealed = false;
     history.era_floor = begun.floor;
     history.era_index = {index.value - history.index_offset};
     if (SYNOD_MUTANT(era_repeats_indexes, true, false)) index = {begun.advance(index.value)};

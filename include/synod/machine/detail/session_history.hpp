@@ -37,6 +37,7 @@ struct session_history {
   std::uint64_t initial_hash = 0;  ///< of the logged initial state; 0: there is none
   bool has_limits = false;         ///< snapshots contain the limits
   duration read_lease = {};        ///< the longest that a leader may hold
+  bool is_sealed = false;          ///< by a final backup, until it is lifted or an era begins
 
   friend bool operator==(session_history const&, session_history const&) = default;
 };

@@ -32,6 +32,7 @@ struct session_snapshot_head {
   static constexpr std::uint8_t with_protocol = 3;    // and nodes, perhaps none
   static constexpr std::uint8_t with_history = 4;     // and the protocol, perhaps 0
   static constexpr std::uint8_t with_read_lease = 5;  // its duration follows the history
+  static constexpr std::uint8_t with_seal = 0x40;     // added to those with a protocol
   static constexpr std::uint8_t with_owners = 0x80;   // added to those: one precedes each session
   std::uint8_t format = plain;
   instant now;
@@ -78,7 +79,7 @@ void save(session const& which, auto& out) {
 /// `history` is empty for the earlier formats.
 void save(instant now, std::span<std::byte const> nodes, std::uint32_t protocol,
           std::uint64_t cluster_id, std::span<std::byte const> history, session_table const& open,
-          auto& out, duration read_lease = {}) {
+          auto& out, duration read_lease = {}, bool is_sealed = false) {
   using head = session_snapshot_head;
   std::uint8_t const format = read_lease != duration{} ? head::with_read_lease
                               : !history.empty()       ? head::with_history
@@ -87,7 +88,8 @@ void save(instant now, std::span<std::byte const> nodes, std::uint32_t protocol,
                                                        : head::plain;
   bool has_owners = false;
   open.for_each([&](session const& each) { has_owners = has_owners || each.owner != 0; });
-  append_members(out, head{static_cast<std::uint8_t>(format | (has_owners ? head::with_owners : 0)),
+  append_members(out, head{static_cast<std::uint8_t>(format | (has_owners ? head::with_owners : 0) |
+                                                     (is_sealed ? head::with_seal : 0)),
                            now, static_cast<std::uint32_t>(open.size())});
   if (format != head::plain) append(out, nodes);
   if (format >= head::with_protocol) append(out, protocol);
@@ -138,6 +140,8 @@ class session_snapshot_reader {
   result<table> read() {
     session_snapshot_head head;
     if (!get(head)) return error_;
+    bool const is_sealed = (head.format & 0x78) == session_snapshot_head::with_seal;
+    if (is_sealed) head.format ^= session_snapshot_head::with_seal;
     has_owners_ = (head.format & ~7) == session_snapshot_head::with_owners;
     if (has_owners_) head.format &= 7;
     bool const has_lease = head.format == session_snapshot_head::with_read_lease;
@@ -170,6 +174,9 @@ class session_snapshot_reader {
       if (read.protocol > limits_.known_protocol) return newer_program;
       if (read.protocol >= cluster_id_version && !took(in_.get(read.cluster_id))) return error_;
     }
+    if (is_sealed && one_history_version > read.protocol)
+      return error{errc::bad_input, "sessions: a seal in a protocol that has none", 0};
+    read.history.is_sealed = is_sealed;
     read.settings.sessions = limits_;
     if (has_history && !read_history(read)) return error_;
     if (has_lease && !(in_.get(read.history.read_lease.ns) && read.history.read_lease.ns != 0))

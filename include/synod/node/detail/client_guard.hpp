@@ -174,7 +174,8 @@ class client_guard {
       return decision;
     }
     bool const lists = has_verb(entry, session_verb::list_limits);
-    if (!lists && !has_verb(entry, session_verb::set_limit) &&
+    bool const seals = !entry.empty() && entry.front() == machine::detail::seal_verb;
+    if (!lists && !seals && !has_verb(entry, session_verb::set_limit) &&
         !has_verb(entry, session_verb::nodes) && !has_verb(entry, session_verb::amend_nodes))
       return {true};
     bool const is_allowed = by.may_manage(who, !lists);
@@ -187,6 +188,8 @@ class client_guard {
     return {is_allowed};
   }
   static std::string change_in(std::span<std::byte const> entry) {
+    if (entry.front() == machine::detail::seal_verb)
+      return entry.back() == std::byte{0} ? "unseal" : "seal";
     synod::detail::byte_reader from{entry, 1};
     std::span<std::byte const> bytes;
     std::uint64_t value = 0;

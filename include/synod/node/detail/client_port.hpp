@@ -18,6 +18,7 @@
 #include "synod/base/abi.hpp"
 #include "synod/base/mutant.hpp"
 #include "synod/node/detail/client_guard.hpp"
+#include "synod/node/detail/cluster_identity.hpp"
 #include "synod/node/detail/peer_links.hpp"
 #include "synod/node/report_once.hpp"
 
@@ -34,7 +35,8 @@ inline constexpr char const* any_protocol = "any";
 /// One of the wire protocols for clients.
 class client_codec {
  public:
-  /// Why this client is rejected; empty if it is not.
+  virtual cluster_identity identity() const = 0;
+  /// Why this client is rejected; empty if it is not. Sets the `hello` of the link.
   virtual result<std::optional<peer_refusal>> check_hello(peer_link&,
                                                           std::span<std::byte const>) = 0;
   virtual peer_refusal refusal_at_limit(std::string const& why) const = 0;
@@ -86,6 +88,19 @@ class client_port final : private link_protocol {
     for (auto const& each : chosen) links_.fail(*each, "its permissions have changed");
   }
 
+  /// Sends the cluster's identity to all clients if it has changed.
+  void announce_identity() {
+    cluster_identity const own = codec_.identity();
+    std::vector<std::byte> bytes = encode_identity(own);
+    if (bytes == identity_ || (own.is_blank() && !identity_.empty())) return;
+    identity_ = std::move(bytes);
+    links_.for_each([this](node_id, peer_link& link) { send_identity(link); });
+  }
+  /// Likewise, but only looks if `version` differs from the last one.
+  void announce_identity(std::uint64_t version) {
+    if (std::exchange(identity_version_, version) != version) announce_identity();
+  }
+
   peer_links& links() noexcept { return links_; }
   peer_link* link_to(client_id client) const noexcept { return links_.link_to({client}); }
   std::size_t size() const noexcept { return links_.connected(); }
@@ -130,9 +145,11 @@ class client_port final : private link_protocol {
       peer_links::reject(link, codec_.refusal_at_limit(why));
     } else {
       link.client = guard_.identify(link);
+      announce_identity();
       links_.establish({next_id_++}, link);
       link.charge_to(&buffers_);
       link.open();
+      send_identity(link);
       codec_.welcome(link);
     }
     return std::nullopt;
@@ -146,6 +163,9 @@ class client_port final : private link_protocol {
   }
   void on_local_problem(std::string const& why, bool) override { report("new clients", why); }
 
+  void send_identity(peer_link& to) const {
+    if (to.hello->protocol >= one_history_version) to.send(2, frame_kind::message, identity_);
+  }
   void evict_largest() {
     while (buffers_.used > buffers_.limit) {
       peer_link* largest = nullptr;
@@ -171,6 +191,8 @@ class client_port final : private link_protocol {
   report_once reports_;
   client_id next_id_ = first_client_id;
   std::uint64_t rejections_ = 0;
+  std::vector<std::byte> identity_;  // as last sent
+  std::uint64_t identity_version_ = 0;
   buffer_account buffers_;
   alarm_queue::alarm eviction_{host_, [this] { evict_largest(); }};
   peer_links links_;

@@ -18,6 +18,7 @@
 #include "synod/base/abi.hpp"
 #include "synod/base/error.hpp"
 #include "synod/base/ids.hpp"
+#include "synod/base/mutant.hpp"
 #include "synod/consensus/payload.hpp"
 #include "synod/hash/xxh3_digest.hpp"
 #include "synod/node/detail/disk_executor.hpp"
@@ -194,18 +195,32 @@ class disk_startup {
       return fail(
           errc::bad_input,
           "the log is of a state machine in memory, not of one on disk. To move it, restore "
-          "a backup beside an empty database, and give the machine `imports_from` and "
+          "a final backup beside an empty database, and give the machine `imports_from` and "
           "`import_state` (docs/disk-adoption.md)");
     }
     result<sessions> old = from_snapshot();
     if (!old) return void(database_.check(old.error()));
     std::vector<std::byte> buffer;
-    log_position const last = for_each_command(held_ ? held_->at : log_position{}, {max_index},
-                                               [&](log_position at, bytes command) {
-                                                 buffer.resize(old->max_response_bytes());
-                                                 old->apply(at.index, command, buffer);
-                                                 database_.check(old->halted());
-                                               });
+    bool was_sealed = false;  // when the restore began its era
+    auto const apply = [&](log_position at, bytes command) {
+      machine::detail::session_history const before = sessions::history_access::of(*old);
+      buffer.resize(old->max_response_bytes());
+      old->apply(at.index, command, buffer);
+      database_.check(old->halted());
+      if (sessions::history_access::of(*old).era_floor != before.era_floor)
+        was_sealed = before.is_sealed;
+    };
+    log_position const last =
+        for_each_command(held_ ? held_->at : log_position{}, {max_index}, apply);
+    if (database_.has_failed()) return;
+    if (SYNOD_MUTANT(imports_any_backup, !was_sealed, false)) {
+      return fail(errc::bad_input,
+                  "the log was restored from a backup that is not final, so a move would lose the "
+                  "writes that the old cluster acknowledged after it. Restore one from "
+                  "final_backup or `synodctl backup --final` into a new directory. If the old "
+                  "cluster is gone, run the program in memory on this directory, and take it there "
+                  "(docs/disk-adoption.md)");
+    }
     std::vector<std::byte> stub;
     sessions::history_access::save_own(*old, stub);
     executor_.holder().origin = imported_origin;

@@ -40,6 +40,7 @@ backup_info restore_into(any_log& log, node_id self, std::string_view address,
   if (SYNOD_MUTANT(partial_restore_opens, true, false)) log.put_note(wal::restoring_note, "1");
   backup_info info = fill_from_backup(log, self, read, check);
   log.put_note(protocol_note, info.protocol);
+  log.put_note(history_note, std::to_string(info.cluster_id));  // for the ID of its successor
   check(go_on_alone(log, self, address, entropy, next_era));
   // At a new address it is a copy, which may run beside its source.
   if (!lists_address(log.note(former_nodes_note).value_or(""), address))

@@ -33,6 +33,8 @@ class admin_backend {
   virtual reply<std::vector<limit_info>> limits() = 0;
   virtual reply<void> set_limit(std::string_view name, std::uint64_t value) = 0;
   virtual std::uint64_t backup(std::string const& path) = 0;
+  virtual std::uint64_t final_backup(std::string const& path) = 0;
+  virtual reply<void> unseal() = 0;
 };
 
 /// Repeats `step` until it returns a status. Returns `otherwise` once the time is up.

@@ -34,9 +34,15 @@ class backup_runner final : public backup_taker {
       : bridge_(loop), node_(node), calls_(calls) {}
   ~backup_runner() { stop(); }
 
-  backup_info take(std::string const& path, duration timeout) override {
+  backup_info take(std::string const& path, duration timeout, bool is_final) override {
     claim const exclusive{is_busy_, path};
-    return write(path, timeout);
+    if (!is_final) return write(path, timeout, false);
+    prepare_to_seal(path, now() + timeout);
+    try {
+      return write(path, timeout, true);
+    } catch (service_error const& failure) {
+      throw service_error(std::string{failure.what()} + may_be_sealed, failure.kind);
+    }
   }
   void start(std::string const& path, duration timeout,
              std::function<void(std::string const&)> done) override {
@@ -46,7 +52,7 @@ class backup_runner final : public backup_taker {
         [this, path, timeout, exclusive = std::move(claimed), tell = std::move(done)]() mutable {
           std::string problem;
           try {
-            write(path, timeout);
+            write(path, timeout, false);
           } catch (std::exception const& failure) {
             problem = failure.what();
           }
@@ -125,11 +131,21 @@ class backup_runner final : public backup_taker {
     }
   }
 
-  backup_info write(std::string const& path, duration timeout) {
+  /// Finds what would make the backup fail, before anything has changed.
+  void prepare_to_seal(std::string const& path, instant deadline) {
+    backup_output const probe{path};
+    catch_up(path, deadline, false);
+    for (bool is_supported = false;; pause()) {
+      on_loop(path, [&] { is_supported = node_.state().protocol() >= one_history_version; });
+      if (is_supported) return;
+      if (now() >= deadline) throw_backup_error(path, cannot_seal);
+    }
+  }
+  backup_info write(std::string const& path, duration timeout, bool is_final) {
     snapshot_pin const pin{*this, path};
     for (int attempt = 0; attempt < max_attempts; ++attempt) {
       backup_output file{path};
-      attempt == 0 ? catch_up(path, now() + timeout) : pause();
+      attempt == 0 ? catch_up(path, now() + timeout, is_final) : pause();
       await_full_snapshot(path);
       if (copy(path, file)) return file.publish([&] { on_loop(path, [] {}); });
     }
@@ -137,11 +153,11 @@ class backup_runner final : public backup_taker {
                        "new snapshots keep overtaking the backup; use a faster volume or reduce "
                        "the write rate");
   }
-  void catch_up(std::string const& path, instant deadline) {
+  void catch_up(std::string const& path, instant deadline, bool is_final) {
     on_loop(path, [&] {
       if (!keeps_term_and_vote(node_.log().note(protocol_note).value_or("")))
         throw_backup_error(path, "backups support Raft, Paxos and Zab only");
-      barrier_.start(calls_, node_.new_order(), deadline, node_.current_metrics());
+      barrier_.start(calls_, node_.new_order(), deadline, node_.current_metrics(), is_final);
       node_.wake();
     });
     for (char const* obstacle = ""; obstacle != nullptr;) {

@@ -20,7 +20,7 @@ namespace synod::inline SYNOD_ABI::adapters::detail {
 class backup_taker {
  public:
   /// Blocks the calling thread, which is not the loop's.
-  virtual backup_info take(std::string const& path, duration timeout) = 0;
+  virtual backup_info take(std::string const& path, duration timeout, bool is_final) = 0;
   /// On the loop's thread. See `service_node::start_backup`.
   virtual void start(std::string const& path, duration timeout,
                      std::function<void(std::string const&)> done) = 0;

@@ -145,6 +145,22 @@ class plain_admin final : public admin_backend,
     }
     throw_backup_error(path, "the connection to the node keeps breaking");
   }
+  std::uint64_t final_backup(std::string const& path) override {
+    {
+      backup_output const probe{path};
+    }  // an unusable path must not leave a seal behind
+    call_status const sealed = set_seal(true);
+    if (sealed == call_status::not_understood) throw_backup_error(path, cannot_seal);
+    if (sealed != call_status::done)
+      throw_backup_error(path, std::string{name_of(sealed)} +
+                                   (sealed == call_status::unknown ? may_be_sealed : ""));
+    try {
+      return backup(path);
+    } catch (service_error const& failure) {
+      throw service_error(std::string{failure.what()} + may_be_sealed, failure.kind);
+    }
+  }
+  reply<void> unseal() override { return set_seal(false); }
 
  private:
   /// Long enough for the client to leave one node that is cut off.
@@ -170,6 +186,19 @@ class plain_admin final : public admin_backend,
     }
     call_status const why = synod::detail::status_in(*bytes);
     return why >= call_status::lease_expired ? why : call_status::not_understood;
+  }
+
+  /// A node of 0.3.0 would close the connection.
+  call_status set_seal(bool is_sealed) const {
+    auto const now = confirmed_status();
+    if (!now) return now.status();
+    if (std::ranges::any_of(now->protocols, [](std::uint64_t each) {
+          return each != 0 && each < one_history_version;
+        }))
+      return call_status::not_understood;
+    return synod::detail::limit_calls<byte_machine>{*this, std::source_location::current()}
+        .set_seal(is_sealed)
+        .status();
   }
 
   /// After an attempt whose outcome is unknown, the next list shows whether it took effect.

@@ -100,6 +100,10 @@ class sharded_admin final : public admin_backend, private host_runner, private s
     return sharding::shard_limits<>{runner_, {}, std::source_location::current()}.set(name, value);
   }
   std::uint64_t backup(std::string const& path) override { return save(path, {}).bytes; }
+  std::uint64_t final_backup(std::string const& path) override {
+    throw_backup_error(path, "a sharded service cannot move to disk, so it has no final backup");
+  }
+  reply<void> unseal() override { return call_status::not_supported; }
 
   // --- for synodctl; all but `review` throw `service_error` ---
 

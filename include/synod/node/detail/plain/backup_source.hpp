@@ -37,18 +37,20 @@ bool is_replay_unrecorded([[maybe_unused]] Sessions const& state,
 }
 
 /// Finds an index above every write acknowledged so far, at any node. It opens a short session,
-/// whose ID gives its log index; leaders of every protocol version support that.
+/// whose ID gives its log index. For a final backup, it logs the seal instead.
 class backup_barrier final : private reply_handler {
  public:
   /// Not while an earlier one `is_pending`.
   void start(outstanding_calls& calls, std::uint64_t order, instant deadline,
-             service_metrics const& now) {
+             service_metrics const& now, bool is_final = false) {
     *this = {};
+    is_final_ = is_final;
     is_pending_ = true;
     leader_ = now.who_leads;
     machine::session_open const open{milliseconds(1)};
     std::vector<std::byte> bytes(encoded_size(open) + 1);
     bytes.resize(machine::encode_command(open, bytes).value());
+    if (is_final) bytes = {machine::detail::seal_verb, std::byte{1}};
     calls.add(
         {.how = delivery::entry_at_least_once, .until = deadline, .order = order, .handler = this},
         bytes);
@@ -63,6 +65,7 @@ class backup_barrier final : private reply_handler {
     if (!index_) return "no leader with a quorum responded in time";
     if (is_replay_unrecorded(state, log))
       return "the snapshot that follows a recovery or an upgrade is not saved yet";
+    if (is_final_ && !history::of(state).is_sealed) return "this node has not applied the seal";
     if (*index_ != log_index{})
       return now.applied.value + index_offset < index_->value ? "this node is too far behind"
                                                               : nullptr;
@@ -82,6 +85,7 @@ class backup_barrier final : private reply_handler {
   leadership leader_;
   std::optional<log_index> index_;  // 0: committed, but the session was rejected
   bool is_pending_ = false;
+  bool is_final_ = false;
 };
 
 /// The frames of a backup: the log's snapshot, then the applied entries after it.

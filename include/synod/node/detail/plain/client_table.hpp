@@ -12,6 +12,7 @@
 // | forwarded: read_index, as a health check           | forwarded: an empty answer, or a refusal |
 // | forwarded: cancel_query                            | that query's answer, usually `pending`   |
 // | alive                                              | alive                                    |
+// |                                                    | message: the `cluster_identity`          |
 //
 // A service that accepts read_index and cancel_query puts `held_queries_version` in its ready
 // frame. From `schema_version` on, the hello and that frame have the hash of a `call_catalog`. If
@@ -81,6 +82,7 @@ class query_holder : public access_rules {
                               log_index /*min_index*/) noexcept {
     query_in(flow, id, query);
   }
+  virtual cluster_identity identity() const { return {}; }
   virtual void cancel_query(ticket id) noexcept = 0;
   virtual void read_barrier(ticket id) noexcept = 0;
   virtual synod::detail::call_catalog const* catalog() const noexcept { return nullptr; }
@@ -144,6 +146,9 @@ class client_table final : private client_codec {
  private:
   using verdict = std::optional<peer_refusal>;
 
+  cluster_identity identity() const override {
+    return holder_ != nullptr ? holder_->identity() : cluster_identity{};
+  }
   result<verdict> check_hello(peer_link& link, std::span<std::byte const> body) override {
     auto const hello = read_hello(body);
     if (!hello) return hello.error();
@@ -252,6 +257,7 @@ class client_table final : private client_codec {
     for (payload_reader each{entries}; !each.done();) {
       auto const entry = each.next();
       if (entry.empty()) return false;
+      if (entry.front() == machine::detail::seal_verb) continue;
       switch (static_cast<machine::session_verb>(entry.front())) {
         case machine::session_verb::open:
         case machine::session_verb::request:

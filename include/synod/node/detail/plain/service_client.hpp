@@ -38,7 +38,7 @@ class service_client final : public remote_client {
     encryption* tls = nullptr;
     std::function<void(std::string_view)> events;
     std::function<void()> on_activity;  ///< `serve` is due
-    /// If set, it is called when a server turns out to be a sharded node.
+    /// If set, it is called when the service turns out to be sharded.
     std::function<void()> on_sharded{};
     synod::detail::program_types types{};
   };
@@ -48,8 +48,8 @@ class service_client final : public remote_client {
       : remote_client(host, client_limits(chosen.tls, host.driver().random_bits()),
                       "no response from ", std::move(chosen.events), chosen.types),
         calls_(calls),
-        on_activity_(std::move(chosen.on_activity)),
-        on_sharded_(std::move(chosen.on_sharded)) {
+        on_activity_(std::move(chosen.on_activity)) {
+    on_sharded_ = std::move(chosen.on_sharded);
     if (on_sharded_) hello_.from.agrees_by = any_protocol;
     for (peer_address const& at : chosen.servers) server_at(at);
     current_ = {1 + host.driver().random_bits() % servers()};
@@ -59,7 +59,10 @@ class service_client final : public remote_client {
                             shortened(chosen.calls, max_hello_bytes - peer_frame_bytes(0, hello_)));
   }
 
-  void start() { links_.dial(current_); }
+  void start() {
+    links_.dial(current_);
+    begin_survey();
+  }
   void stop() {
     if (link() != nullptr) calls_.close_sessions(*this, host_.now());
     links_.stop();
@@ -175,19 +178,23 @@ class service_client final : public remote_client {
   }
 
   bool wants_server(node_id server) const override { return server == current_; }
+  bool needs_server(node_id server) const override { return server == current_; }
   void greet(peer_link& to) override { to.send(2, frame_kind::hello, behind_hello_, hello_); }
   std::optional<error> on_server_frame(node_id server, peer_link& from, frame_kind kind,
                                        std::span<std::byte const> body) override {
     bool const is_open = from.established != node_id{};
     if (kind == frame_kind::ready && !is_open) {
-      if (from.stage == link_stage::open) {
+      if (link() != nullptr) return links_.close(from), std::nullopt;  // it was only surveyed
+      if (from.hello) {
         if (!check_schemas(from, body)) return std::nullopt;
       } else {
         synod::detail::byte_reader ready{body};
         std::uint64_t hash = 0;
-        if (!ready.get(node_version_)) node_version_ = 0;
+        if (!ready.get(from.hello.emplace().protocol)) from.hello->protocol = 0;
         if (ready.get(hash) && catalog_.differs_from(hash)) return from.open(), std::nullopt;
       }
+      node_version_ = from.hello->protocol;
+      current_ = server;
       connected(server, from);
       calls_.set_connection_rejected(false);
       answered_at_ = host_.now();
@@ -216,16 +223,14 @@ class service_client final : public remote_client {
     return std::nullopt;
   }
   rejection explain(peer_refusal const& why) const override {
-    if (on_sharded_ && why.why == hello_refusal::another_agreement) {
-      on_sharded_();
-      return {};
-    }
+    if (on_sharded_ && why.why == hello_refusal::another_agreement) return {{}, {}, true};
     if (!is_client_limit(why)) return {"it refuses: " + to_text(why)};
     return {"it refuses: " + printable(why.found), call_status::too_many_clients};
   }
-  void on_lost(node_id, std::optional<call_status> status) override {
+  void on_lost(node_id server, std::optional<call_status> status) override {
+    if (link() == nullptr) calls_.set_connection_rejected(status.has_value());
+    if (server != current_) return;
     is_in_trouble_ = true;
-    calls_.set_connection_rejected(status.has_value());
     after_barrier_.clear();
     calls_.disconnected();
     current_ = {current_.value % servers() + 1};
@@ -235,7 +240,6 @@ class service_client final : public remote_client {
 
   outstanding_calls& calls_;
   std::function<void()> on_activity_;
-  std::function<void()> on_sharded_;
   peer_hello hello_;
   std::vector<std::byte> behind_hello_;
   std::map<std::uint64_t, std::vector<std::byte>> after_barrier_;  // queries, by their tickets

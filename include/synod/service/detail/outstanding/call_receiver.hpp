@@ -62,6 +62,8 @@ class call_receiver {
       default: break;
     }
     if (one.has_session()) return on_executed(all, which, *decoded);
+    if (machine::detail::is_sealed(*decoded))
+      return all.finish(which, one.may_be_in_log ? call_status::unknown : call_status::sealed);
     all.finish(which, call_status::done,
                is_entry(one.call.how) ? what.response : decoded->response);
   }
@@ -117,6 +119,7 @@ class call_receiver {
     if (!all.sessions.on_response(one.session, decoded))
       return on_unknown(all, which);  // of something else
     if (is_rejected) {
+      if (machine::detail::is_sealed(decoded)) return all.finish(which, call_status::sealed);
       if (!decoded.response.empty()) return all.finish(which, call_status::log_full);
       return all.finish(which, is_over_quota ? call_status::over_quota : call_status::disk_full);
     }

@@ -76,6 +76,21 @@ class image_transfer {
   }
   /// `not_understood` unless all shards can begin an era.
   call_status check_eras() const { return shard_limits<>{runner_, options_, by_}.list().status(); }
+  /// Whether the service rejects all calls until it is restored.
+  bool awaits_restore() const {
+    auto const all = shard_limits<>{runner_, options_, by_}.list();
+    return all && std::ranges::any_of(*all, [](limit_info const& each) {
+             return each.name == "shard.awaits_restore" && each.value != 0;
+           });
+  }
+  /// Lets the running clients of the backup's cluster follow to this one.
+  reply<void> note_restore(std::uint64_t ancestor, std::uint64_t era_floor) {
+    return wait<void>([&](auto const& then) {
+      runner_.calls().send(metadata_group, delivery::question,
+                           to_bytes(restore_query, ancestor, era_floor), options_,
+                           [then](call_status status, byte_view) { then(status); });
+    });
+  }
   /// Returns the shards that are `lost` or do not respond, and leaves them out from now on.
   reply<std::vector<group_id>> exclude_unavailable(std::vector<group_id> const& lost = {}) {
     auto const outcomes = on_each<std::uint8_t>([&](group_id shard, auto const& done) {

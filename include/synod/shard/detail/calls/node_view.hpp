@@ -21,6 +21,10 @@ namespace synod::inline SYNOD_ABI::detail::sharding {
 /// From `schema_version` on. The first node that gets it responds, whichever group it is for.
 inline constexpr std::array node_view_query{std::byte{0xfd}};
 
+/// Begins a query that gives a `restore_notice` to the leader of the metadata group. Only for
+/// administrators, from `one_history_version` on.
+inline constexpr std::byte restore_query{0xfc};
+
 struct node_view {
   bool has_value = true;
   node_id node;

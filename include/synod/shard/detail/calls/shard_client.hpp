@@ -50,6 +50,7 @@ class shard_client final : public adapters::detail::remote_client, private route
   /// Throws `service_error`.
   void start() {
     for (adapters::peer_address const& at : adapters::detail::check(options_)) server_at(at);
+    begin_survey();
     dial_all();
   }
   void stop() {
@@ -114,9 +115,7 @@ class shard_client final : public adapters::detail::remote_client, private route
 
   // --- remote_client ---
 
-  bool wants_server(node_id server) const override {
-    return connected_.empty() && !links_.is_greeted(server);
-  }
+  bool wants_server(node_id) const override { return connected_.empty(); }
   void greet(peer_link& raw) override {
     auto const link = std::make_shared<mesh_link>(host_, raw, links_);
     raw.attachment = link;
@@ -142,9 +141,9 @@ class shard_client final : public adapters::detail::remote_client, private route
   }
   std::optional<error> on_server_frame(node_id server, peer_link& link, frame_kind kind,
                                        byte_view body) override {
-    if (link.established == node_id{} && mesh_link::of(&link)->is_open()) {
+    if (link.established == node_id{} && mesh_link::of(&link)->hello.is_sharded()) {
       if (kind != frame_kind::ready) return unexpected_frame;
-      if (check_schemas(link, body, call_status::not_understood)) admit(server, link);
+      if (check_schemas(link, body, call_status::not_understood)) establish(server, link);
       return std::nullopt;
     }
     if (link.established == node_id{})
@@ -164,17 +163,17 @@ class shard_client final : public adapters::detail::remote_client, private route
       return drop(link, {to_text(adapters::another_protocol(hello->peer))}), std::nullopt;
     if (check_hello(*hello, hello_) || hello->peer.from.node == node_id{}) return unexpected_frame;
     mesh_link::of(&link)->hello = *hello;
-    catalog_.differs_from(hello->peer.from.incarnation) ? link.open() : admit(server, link);
+    catalog_.differs_from(hello->peer.from.incarnation) ? link.open() : establish(server, link);
     return std::nullopt;
   }
-  void admit(node_id server, peer_link& link) {
+  void establish(node_id server, peer_link& link) {
     mesh_hello const& hello = mesh_link::of(&link)->hello;
     node_id const node = hello.peer.from.node;
     cluster_settings const& theirs = hello.shard.settings;
     if (map_ && theirs.shards != map_->shards()) {
       drop(link, {"it has another shard count than this client has used so far",
                   call_status::wrong_shard});
-    } else if (!connected_.empty() && theirs.origin != origin_) {
+    } else if (!connected_.empty() && theirs.origin != origin_) {  // a node of 0.3.0 shows no more
       drop(link, {"it belongs to another cluster than the connected nodes"});
     } else if (connected_.contains(node)) {  // under another address
       drop(link, {});

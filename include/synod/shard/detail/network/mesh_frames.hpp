@@ -164,9 +164,14 @@ struct recovery_notice {
   byte_view history;  ///< a `recovery_history`, or empty
   recovery_progress progress;
 };
+/// The service was restored from a backup. Every node stores it. From `one_history_version` on.
+struct restore_notice {
+  std::uint64_t ancestor = 0;  ///< the cluster ID in the backup
+  std::uint64_t era_floor = 0;
+};
 using mesh_notice =
     std::variant<introduction, progress_notice, map_request, map_response, node_directory,
-                 space_notice, machine_notice, bootstrap_notice, recovery_notice>;
+                 space_notice, machine_notice, bootstrap_notice, recovery_notice, restore_notice>;
 
 enum class call_verb : std::uint8_t { propose, query, cancel, respond };
 constexpr call_verb last_value(call_verb) noexcept { return call_verb::respond; }

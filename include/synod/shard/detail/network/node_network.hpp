@@ -43,7 +43,7 @@ class node_network final : private mesh_events, private router_links, private se
                                 options_.snapshot_bytes_per_second),
               log_, *this),
         server_(identity_.self(), options_.max_calls, host, *this, node.driver()),
-        clients_(node, identity_, server_, log_, options_.max_clients, tls.clients),
+        clients_(node, identity_, storage, server_, log_, options_.max_clients, tls.clients),
         router_(std::make_shared<shard_router>(
             node, clock, static_cast<router_links&>(*this),
             adapters::call_limits{
@@ -104,6 +104,14 @@ class node_network final : private mesh_events, private router_links, private se
   recovery_state const& recovery() const noexcept { return identity_.recovery(); }
   /// Stores it, and passes it on to all nodes.
   void share(recovery_progress const& news) { recovery_.share(news); }
+  /// Likewise, and to the clients.
+  void share_restore(restore_notice const& news) {
+    if (!store_restore(storage_, news)) return;
+    (void)storage_.sync();  // if it fails, the node stops, and the others have the news
+    flush_records();
+    for (auto const& each : peers_) send_restore(each.first);
+    clients_.announce_identity();
+  }
   bool is_upgraded() const noexcept { return identity_.is_upgraded(); }
 
   /// `committed` is ignored unless it is newer.
@@ -191,6 +199,12 @@ class node_network final : private mesh_events, private router_links, private se
     host_.on_storage_write();
   }
 
+  void send_restore(node_id to) {
+    restore_notice const own = stored_restore(storage_);
+    if (own.era_floor != 0 && protocol_of(to) >= one_history_version)
+      mesh_.link_to(to)->send_notice(own);
+  }
+
   void check_machines() {
     auto const up = [this](node_id id) { return is_up(id); };
     auto const lost = [this](node_id id) { return is_lost(id); };
@@ -229,6 +243,7 @@ class node_network final : private mesh_events, private router_links, private se
   void announce_bootstrap() {
     share_ledger();
     if (identity_.confirm(identity_.self(), identity_.bootstrap())) flush_records();
+    clients_.announce_identity();
     bootstrap_notice const now = identity_.bootstrap();
     for (auto& [id, peer] : peers_) {
       if (std::exchange(peer.bootstrap, now) != now) mesh_.send_if_supported(id, now);
@@ -334,6 +349,7 @@ class node_network final : private mesh_events, private router_links, private se
   void on_up(node_id id, std::string const& client_address) override {
     peers_[id] = {};
     recovery_.on_up(id);
+    send_restore(id);
     share_ledger();
     if (space_) mesh_.send_if_supported(id, *space_);
     clients_.set_address(id, client_address);
@@ -390,6 +406,8 @@ class node_network final : private mesh_events, private router_links, private se
       on_machine(from, *machine);
     } else if (auto const* const news = std::get_if<recovery_notice>(&notice)) {
       if (!recovery_.receive(from, *news)) return unexpected_frame;
+    } else if (auto const* const restore = std::get_if<restore_notice>(&notice)) {
+      share_restore(*restore);
     } else {
       return unexpected_frame;
     }

@@ -11,6 +11,7 @@
 #include "synod/base/abi.hpp"
 #include "synod/node/detail/access_rules.hpp"
 #include "synod/node/detail/call_catalog.hpp"
+#include "synod/shard/detail/calls/node_view.hpp"
 #include "synod/shard/detail/machine/request_adapter.hpp"
 #include "synod/shard/detail/map/metadata_calls.hpp"
 #include "synod/shard/detail/network/network_ports.hpp"
@@ -23,7 +24,7 @@ class shard_access final : public adapters::detail::access_rules {
       : host_(host), calls_(calls), group_(group), is_query_(is_query) {}
 
   std::string describe(byte_view request) const override {
-    if (group_ == metadata_group) return change_in(request);
+    if (group_ == metadata_group) return notes_restore(request) ? "restore" : change_in(request);
     std::string names;
     adapted_request(request, [&](byte_view call) {
       if (names.size() < 200) names += (names.empty() ? "" : ",") + calls_.name_of(call);
@@ -37,7 +38,11 @@ class shard_access final : public adapters::detail::access_rules {
 
  private:
   bool is_administrative(byte_view request) const override {
-    return group_ == metadata_group ? !is_query_ : host_.is_administrative(request);
+    return group_ == metadata_group ? !is_query_ || notes_restore(request)
+                                    : host_.is_administrative(request);
+  }
+  static bool notes_restore(byte_view request) {
+    return !request.empty() && request[0] == restore_query;
   }
   template <class Request>
   static std::string name_of(Request const&) {

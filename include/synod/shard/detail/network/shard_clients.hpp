@@ -17,7 +17,7 @@
 #include "synod/node/detail/client_port.hpp"
 #include "synod/shard/detail/network/mesh_link.hpp"
 #include "synod/shard/detail/network/request_server.hpp"
-#include "synod/shard/detail/node/node_identity.hpp"
+#include "synod/shard/detail/node/sharded_identity.hpp"
 #include "synod/shard/options.hpp"
 
 namespace synod::inline SYNOD_ABI::detail::sharding {
@@ -25,10 +25,11 @@ namespace synod::inline SYNOD_ABI::detail::sharding {
 class shard_clients final : private adapters::detail::client_codec {
  public:
   shard_clients(adapters::detail::alarm_queue& node, node_identity const& identity,
-                request_server& server, event_log& log, std::uint32_t max_clients,
-                adapters::encryption* tls)
+                group_storage const& storage, request_server& server, event_log& log,
+                std::uint32_t max_clients, adapters::encryption* tls)
       : node_(node),
         identity_(identity),
+        storage_(storage),
         server_(server),
         log_(log),
         max_clients_(max_clients),
@@ -67,6 +68,9 @@ class shard_clients final : private adapters::detail::client_codec {
     directory_.client_addresses.erase(node);
     has_new_addresses_ = true;
   }
+  void announce_identity() {
+    if (port_) port_->announce_identity();
+  }
   /// Sends the directory to all clients if it has changed.
   void announce() {
     if (!port_ || (!std::exchange(has_new_addresses_, false) &&
@@ -82,9 +86,13 @@ class shard_clients final : private adapters::detail::client_codec {
   using peer_link = adapters::detail::peer_link;
   using verdict = std::optional<adapters::peer_refusal>;
 
-  result<verdict> check_hello(peer_link&, byte_view body) override {
+  adapters::detail::cluster_identity identity() const override {
+    return identity_of(identity_, stored_restore(storage_));
+  }
+  result<verdict> check_hello(peer_link& link, byte_view body) override {
     auto const hello = read_mesh_hello(body);
     if (!hello) return hello.error();
+    link.hello = hello->peer;
     answer_ = identity_.hello_for_client(*hello);
     sends_schemas_ = identity_.machines().calls().differs_from(hello->peer.from.process);
     is_probe_ = hello->peer.from.agrees_by == adapters::detail::any_protocol;
@@ -132,6 +140,7 @@ class shard_clients final : private adapters::detail::client_codec {
 
   adapters::detail::alarm_queue& node_;
   node_identity const& identity_;
+  group_storage const& storage_;
   request_server& server_;
   event_log& log_;
   std::uint32_t max_clients_;

@@ -47,6 +47,11 @@ class operator_queries {
     if (!host_.leads(group)) return std::nullopt;
     if (std::ranges::equal(query, leader_query)) return to_bytes(true, self_, versions_);
     if (group == metadata_group) {
+      if (!query.empty() && query[0] == restore_query) {
+        auto const news = decode<restore_notice>(query.subspan(1));
+        if (news) network_.share_restore(*news);
+        return to_bytes(news.has_value());
+      }
       if (!std::ranges::equal(query, metadata::query_bytes(metadata::read_health{})))
         return std::nullopt;
       return to_bytes(true, node_health{network_, host_}.cluster());
