@@ -521,7 +521,11 @@ set(SYNOD_HEADERS
   synod/node/detail/disk_watch.hpp
   synod/node/detail/disk_worker.hpp
   synod/node/detail/guarded_database.hpp
+  synod/node/detail/alarm_filter.hpp
   synod/node/detail/divergence_guard.hpp
+  synod/node/detail/rejection_ledger.hpp
+  synod/node/detail/rejection_tally.hpp
+  synod/node/detail/rejection_vote.hpp
   synod/node/detail/plain/group_turn.hpp
   synod/node/detail/plain/join_barrier.hpp
   synod/node/detail/plain/member_peers.hpp

@@ -35,6 +35,7 @@ inline constexpr etcd_error future_revision{status_code::out_of_range,
                                             "mvcc: required revision is a future revision"};
 inline constexpr etcd_error no_space{status_code::resource_exhausted,
                                      "mvcc: database space exceeded"};
+inline constexpr etcd_error corrupt{status_code::data_loss, "corrupt cluster"};
 inline constexpr etcd_error too_many_requests{status_code::resource_exhausted, "too many requests"};
 inline constexpr etcd_error lease_not_found{status_code::not_found, "requested lease not found"};
 inline constexpr etcd_error lease_exists{status_code::failed_precondition, "lease already exists"};
@@ -69,6 +70,7 @@ inline rpc_status status_of(synod::call_status status) {
     case from::too_many_sessions: return errors::too_many_requests;
     case from::over_quota:
     case from::disk_full: return errors::no_space;
+    case from::diverged: return errors::corrupt;
     case from::not_understood: return errors::not_capable;
     case from::lease_expired: return errors::lease_not_found;
     case from::already_exists: return errors::lease_exists;

@@ -65,6 +65,7 @@ outcome evaluate(store_machine const& store, pb::TxnRequest& request) {
 template <class Response, class Request>
 void read_locally(member& node, Request& request, rpc_ptr const& call) {
   if (!call->is_open()) return;
+  if (node.is_corrupt()) return call->finish(errors::corrupt);
   auto const failed = [call](call_status why) {
     why == call_status::overloaded ? call->retry_when_writable() : call->finish(read_error(why));
   };

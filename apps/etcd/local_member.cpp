@@ -133,9 +133,10 @@ void local_member::on_turn() noexcept {
 
 void local_member::observe() {
   is_observing_ = false;
+  bool const was_corrupt = is_corrupt();
   synod::log_index const before = std::exchange(metrics_, node().metrics()).applied;
   track_leader();
-  if (metrics_.applied != before) {
+  if (metrics_.applied != before || is_corrupt() != was_corrupt) {
     for (auto const& listener : apply_listeners_) listener();
   }
   release_waiters();

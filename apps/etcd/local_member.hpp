@@ -29,6 +29,9 @@ class local_member final : public member, private synod::adapters::loop_caller {
   member_settings const& settings() const override { return options_.settings; }
   synod::replicated<machine>& calls() override;
   void linearize(completion then) override;
+  bool is_corrupt() const override {
+    return metrics_.state_diverged != synod::log_index{} && options_.state_check_percent != 0;
+  }
   machine const& state() const override;
   void on_applied(std::function<void()> listener) override;
   void after(clock::duration delay, std::function<void()> then) override;

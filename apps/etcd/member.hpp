@@ -79,11 +79,14 @@ class member {
   /// or `then` with the failure. Concurrent callers share one round trip. Does not cover leases.
   virtual void linearize(completion then) = 0;
 
+  /// Whether the divergence alarm forbids serving the local state.
+  virtual bool is_corrupt() const = 0;
   /// The local state. Do not keep references: installing a snapshot replaces it.
   virtual machine const& state() const = 0;
   synod::coordination::store_machine const& store() const { return state().store.state; }
   synod::lease_table const& leases() const { return state().leases.state; }
-  /// Adds a permanent listener, called after each batch of applied entries or installed snapshot.
+  /// Adds a permanent listener, called after each batch of applied entries or installed snapshot,
+  /// and when `is_corrupt` changes.
   virtual void on_applied(std::function<void()> listener) = 0;
 
   /// Calls `then` once, unless the node stops first. With no delay, after the pending I/O.

@@ -56,6 +56,7 @@ class range_stream final : public stream_handler,
   void resume() {
     is_blocked_ = !call_->is_open() || !call_->is_writable();
     if (is_blocked_) return;
+    if (node_.is_corrupt()) return call_->finish(errors::corrupt);
     call_status const status = check_revision(node_.store(), request_.revision());
     if (status != call_status::done) return call_->finish(status_of(status));
     if (is_sorted() || rest_.count_only) return send_whole();

@@ -146,6 +146,8 @@ class hub : public std::enable_shared_from_this<hub> {
   }
   void run() {
     wake_changed();
+    while (node_.is_corrupt() && !all_idle_.empty())  // their turn ends them
+      all_idle_.front().owner.wake(all_idle_.front(), unseen_);
     if (ready_.empty()) return;
     auto const until = member::clock::now() + time_slice;
     do {
@@ -254,6 +256,7 @@ void stream::on_writable() {
 
 void stream::create(pb::WatchCreateRequest const& request) {
   auto const& store = node_.store();
+  if (node_.is_corrupt()) return call_->finish(errors::corrupt);
   if (store.is_importing) return call_->finish(status_of(synod::call_status::busy));
   if (request.start_revision() < 0) return reject(rpc_status(errors::compacted).text);
   cursor from{request, store};
@@ -331,6 +334,7 @@ void stream::tick() {
 
 void stream::take_turn() {
   if (behind_.empty() || !call_->is_open() || !call_->is_writable()) return;
+  if (node_.is_corrupt()) return call_->finish(errors::corrupt);
   watch& next = behind_.front();
   behind_.pop_front();
   serve(next);

@@ -51,6 +51,7 @@ struct wishes {
   std::string directory;
   std::string address;
   std::string shard;
+  std::vector<std::uint64_t> not_awaited;  // by `reject`
   std::string command;
   std::string lost;
   era_options next_era;
@@ -158,14 +159,15 @@ void reject(wishes const& wanted) {
     return held.header.owner;
   }();
   if (shards) {
-    synod_log::reject_in_shard(wanted.directory, *shards, wanted.command);
+    synod_log::reject_in_shard(wanted.directory, *shards, wanted.command, wanted.not_awaited);
   } else {
     any_log log = tool::open_plain_log(wanted.directory, owner);
-    if (error const wrong = reject_command(log, wanted.command); wrong.code != errc::ok)
+    if (error const wrong = reject_command(log, wanted.command, wanted.not_awaited);
+        wrong.code != errc::ok)
       throw bad_input{wanted.directory + ": " + wrong.what};
   }
   std::cout << ::text::escaped(to_text(owner)) << " will reject command " << wanted.command
-            << ". Do this for every node before you start any.\n";
+            << " once every member has failed at it. Do this for every node, and start them.\n";
 }
 
 void leave_alone(wishes const& wanted) {
@@ -231,6 +233,11 @@ int main(int count, char** words) {
   }
   rejects.add_option("ID", wanted.command, "from the message with which a node stopped")
       ->required();
+  rejects
+      .add_option("--lost", wanted.not_awaited,
+                  "nodes that are gone for good; undoes the command if one of them executed it")
+      ->delimiter(',')
+      ->allow_extra_args(false);
   entries.add_option("--from", wanted.from, "the first index");
   entries.add_option("--most", wanted.most, "maximum number of entries")->capture_default_str();
   entries.add_option("--shard", wanted.shard, "of a sharded node: a number, or `metadata`");

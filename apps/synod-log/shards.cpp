@@ -83,13 +83,15 @@ synod::log_index shard_logs::applied(std::uint32_t shard) const {
   return std::max(held.commit(), held.snapshot().value_or(synod::snapshot_info{}).at.index);
 }
 
-void reject_in_shard(std::string const& directory, shard_logs const& logs, std::string const& id) {
+void reject_in_shard(std::string const& directory, shard_logs const& logs, std::string const& id,
+                     std::vector<std::uint64_t> const& lost) {
   auto const storage = tool::sharded_directory{directory}.storage;
-  std::string record = record_text(*storage, synod::detail::rejected_note);
-  synod::error const wrong = synod::detail::add_rejection(
-      record, id, true, [&](std::uint32_t shard) { return logs.applied(shard); });
+  std::string record = record_text(*storage, synod::detail::rejecting_note);
+  synod::error const wrong = synod::detail::request_rejection(
+      record, record_text(*storage, synod::detail::rejected_note), id, lost, true,
+      [&](std::uint32_t shard) { return logs.applied(shard); });
   if (wrong.code != synod::errc::ok) throw tool::bad_input{directory + ": " + wrong.what};
-  storage->put_record(synod::detail::rejected_note, std::as_bytes(std::span{record}));
+  storage->put_record(synod::detail::rejecting_note, std::as_bytes(std::span{record}));
   if (storage->sync().code != synod::errc::ok) throw tool::bad_input{storage->failure_text()};
 }
 

@@ -28,6 +28,7 @@ class shard_logs {
 };
 
 /// Throws `tool::bad_input`. `logs` were read from the directory.
-void reject_in_shard(std::string const& directory, shard_logs const& logs, std::string const& id);
+void reject_in_shard(std::string const& directory, shard_logs const& logs, std::string const& id,
+                     std::vector<std::uint64_t> const& lost);
 
 }  // namespace synod_log

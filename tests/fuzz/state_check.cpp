@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: BSL-1.0
-// Any bytes as a message, a marker and a note of the state check: what is accepted is canonical.
+// Any bytes as the messages and notes of the state check and of rejections, and as a marker: what
+// is accepted is canonical.
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
@@ -7,6 +8,7 @@
 #include <span>
 #include <string_view>
 
+#include "synod/node/detail/rejection_tally.hpp"
 #include "synod/node/detail/state_check_formats.hpp"
 
 extern "C" int LLVMFuzzerTestOneInput(std::uint8_t const* data, std::size_t size) {
@@ -14,6 +16,10 @@ extern "C" int LLVMFuzzerTestOneInput(std::uint8_t const* data, std::size_t size
   auto const bytes = std::as_bytes(std::span{data, size});
   if (auto const message = node::decode_check(bytes)) {
     auto const again = node::encode_check(*message);
+    if (again.size() > size || !std::equal(again.begin(), again.end(), bytes.begin())) std::abort();
+  }
+  if (auto const report = node::decode_report(bytes)) {
+    auto const again = node::encode_report(*report);
     if (again.size() > size || !std::equal(again.begin(), again.end(), bytes.begin())) std::abort();
   }
   if (auto const token = node::marker_token(bytes)) {
@@ -26,5 +32,8 @@ extern "C" int LLVMFuzzerTestOneInput(std::uint8_t const* data, std::size_t size
   if (auto const found = node::parse_divergence(text)) {
     if (node::divergence_text(*found) != text) std::abort();
   }
+  auto const requests = synod::detail::requests_text(synod::detail::requests_in(text));
+  if (synod::detail::requests_text(synod::detail::requests_in(requests)) != requests) std::abort();
+  (void)synod::detail::failed_command_in(text);
   return 0;
 }

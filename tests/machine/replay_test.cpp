@@ -216,9 +216,10 @@ TEST_CASE("only a golden log shows that enumerators were reordered") {
 
 TEST_CASE("only a well-formed ID of a command that is not applied is rejected") {
   std::string note;
-  auto const add = [&](std::string const& id, bool is_sharded = false) {
-    return detail::add_rejection(note, id, is_sharded,
-                                 [](std::uint32_t) { return synod::log_index{7}; })
+  auto const add = [&](std::string const& id, bool is_sharded = false,
+                       std::vector<std::uint64_t> const& lost = {}) {
+    return detail::request_rejection(note, " 6-0000abcd", id, lost, is_sharded,
+                                     [](std::uint32_t) { return synod::log_index{7}; })
         .code;
   };
   for (char const* id : {"", "8", "8-", "8-1234567", "8-1234567g", "-12345678", " 8-12345678",
@@ -226,12 +227,18 @@ TEST_CASE("only a well-formed ID of a command that is not applied is rejected") 
     CHECK(add(id) == errc::bad_input);
   CHECK(add("8-12345678", true) == errc::bad_input);
   CHECK(add("7-12345678") == errc::bad_option);
+  CHECK(add("8-12345678", false, {0}) == errc::bad_input);
+  CHECK(add("6-0000abcd") == errc::ok);
   CHECK(note.empty());
   for (int twice = 0; twice < 2; ++twice) CHECK(add("3:8-0000abcd", true) == errc::ok);
-  CHECK(detail::rejected_in(note) == std::vector<detail::command_id>{{3, 8, 0xabcd}});
+  CHECK(note == " 3:8-0000abcd,r");
+  note += " 9-00000001,f 10-00000002,x";
+  CHECK(add("9-00000001", false, {2, 5}) == errc::ok);
+  CHECK(add("10-00000002") == errc::bad_option);
+  CHECK(note == " 3:8-0000abcd,r 9-00000001,c,2,5 10-00000002,x");
   for (int index = 100; index < 400; ++index)
     CHECK(add(std::to_string(index) + "-12345678") == errc::ok);
-  CHECK(detail::rejected_in(note).front().index == 400 - detail::max_rejected_commands);
+  CHECK(detail::requests_in(note).front().id.index == 400 - detail::max_rejected_commands);
 }
 
 }  // namespace replay_test

@@ -77,6 +77,7 @@ struct cluster final : node_driver {
       return std::make_unique<scripted_hasher>();
     }
     synod::detail::disk_state* disk = nullptr;
+    static void set_alarm(bool, instant) {}
     static node_id node_of(node_id member) { return member; }
     static std::optional<node_id> leader() { return node_id{1}; }
     bool leads() const { return settings.self == node_id{1}; }

@@ -33,6 +33,7 @@ enum class call_status : std::uint8_t {
   too_many_clients,    ///< not done: timed out while a node was at `max_clients`
   too_many_sessions,   ///< not done: timed out while the service was at `max_sessions`
   log_full,            ///< not done: a node's snapshots fail, or cannot keep up with its log
+  diverged,            ///< not done: the replicas' states differ, and none has a majority
   sealed,              ///< not done: a final backup has sealed the cluster
 
   // Not done: rejected by the machine (machine/fallible.hpp). `name_of` describes each. The values
@@ -110,6 +111,9 @@ constexpr char const* name_of(call_status status) noexcept {
     case call_status::sealed:
       return "not done: a final backup has sealed this cluster, and a later write would not be "
              "moved; stop its nodes, or abandon the move with unseal or `synodctl unseal`";
+    case call_status::diverged:
+      return "not done: the replicas' states have diverged, so a response could be wrong; start "
+             "the absent nodes, or recover from the state that you trust (docs/divergence.md)";
     case call_status::lease_expired: return "not done: the lease has expired or was revoked";
     case call_status::too_many_leases:
       return "not done: too many leases; raise leases.max_leases with set_limit";

@@ -30,7 +30,9 @@ enum class refusal : std::uint8_t {
   too_large,   ///< more bytes than a message carries, or more entries than may be uncommitted
   stopped,     ///< this node has stopped
   impossible,  ///< a change that makes no sense for this group, or no framed entries
-  no_quorum,   ///< of a change of the group: too few of those who would vote are heard
+  /// Of a change of the group: too few of those who would vote are heard. Of a call to a node: its
+  /// state differs from another's, and no majority confirms either (docs/divergence.md).
+  no_quorum,
   overloaded,  ///< a request with a `flow_id` has waited too long: send less
 };
 constexpr char const* name_of(refusal reason) noexcept {

@@ -42,6 +42,13 @@ using synod::operator<<;
 namespace detail {
 /// Begins an entry that sets the duration of read leases, in 8 bytes of nanoseconds.
 inline constexpr std::byte read_lease_verb{0x82};
+
+/// Whether the entry is a command or a change of a limit, and not about sessions or nodes.
+constexpr bool reaches_machine(std::span<std::byte const> entry) noexcept {
+  auto const verb = entry.empty() ? session_verb::open : static_cast<session_verb>(entry.front());
+  return verb == session_verb::request || verb == session_verb::direct ||
+         verb == session_verb::set_limit;
+}
 /// Begins an entry that sets or lifts the seal of a final backup, as a bool. The `session` of the
 /// response is its index. A `bad_command` until `one_history_version` is in force.
 inline constexpr std::byte seal_verb{0x88};

@@ -169,7 +169,7 @@ class replica {
                    flow_id flow = {}) noexcept
     requires answers_questions
   {
-    if (!is_running() || applied() < log().base().index || has_unrecorded_state() ||
+    if (!is_running() || applied() < log().base().index || has_unrecorded_state() || is_held() ||
         SYNOD_MUTANT(stale_reads_ignore_the_index, context_index(applied()) < min_index, false))
       return query_until_cancelled(id, question, now, flow);
     detail::no_reentry const in(busy_);
@@ -302,6 +302,16 @@ class replica {
     if (is_running()) host_.stop(why);
     settle(now);
   }
+
+  /// @cond
+  /// For a node whose alarm or limit on applying has changed (node/detail/hosted_group.hpp).
+  void synod_resume(instant now) noexcept {
+    detail::no_reentry const in(busy_);
+    if constexpr (answers_questions) reads_.queries().keyed().wake_all();
+    if (is_running()) apply();
+    settle(now);
+  }
+  /// @endcond
 
   /// Takes a snapshot now, ignoring the thresholds. Returns false if nothing was applied since the
   /// last snapshot, a snapshot is being written or awaits installation, or the node has stopped.
@@ -490,6 +500,8 @@ class replica {
       logs_history && moves_time && requires { typename Core::commit_allowed; };
   // If that is not null, another thread executes entries and queries (node/detail/disk_state.hpp).
   static constexpr bool may_have_database = requires(Handler& one) { one.synod_database(); };
+  // The node may reject calls, and hold the machine before an entry.
+  static constexpr bool is_hosted = requires(Handler& one) { one.synod_apply_limit(log_index{}); };
   static constexpr bool paces = collects && detail::has_budget<Handler>;
   // Used instead of an empty optional, which g++ copies slowly (a store-forwarding stall).
   static constexpr instant never{~std::uint64_t{0}};
@@ -590,6 +602,19 @@ class replica {
   bool has_unrecorded_state() const noexcept {
     return applier_.awaits_initial_state() || applier_.awaits_first_snapshot(log());
   }
+  /// Whether the log has an entry that the node does not let the machine execute yet.
+  bool is_held() const noexcept {
+    if constexpr (is_hosted) {
+      log_index const limit = handler_->synod_apply_limit(applied());
+      return limit.value != max_index && log().run_at(next(limit));
+    }
+    return false;
+  }
+  /// Whether the divergence alarm forbids these entries, or this query.
+  bool is_blocked([[maybe_unused]] auto const& request) const noexcept {
+    if constexpr (is_hosted) return handler_->synod_blocks(request);
+    return false;
+  }
   turn_budget* budget() const noexcept { return detail::budget_of(*handler_); }
   bool is_budget_spent() const noexcept { return budget() != nullptr && budget()->is_spent(); }
 
@@ -608,9 +633,10 @@ class replica {
   }
   /// A database must not get ahead of this node's log.
   log_index applicable() const noexcept {
+    log_index end = core().commit();
+    if constexpr (is_hosted) end = std::min(end, handler_->synod_apply_limit(applied()));
     if constexpr (may_have_database) {
       if (auto* const database = handler_->synod_database()) {
-        log_index end = core().commit();
         if constexpr (requires { core().observe().on_disk.last().value; }) {
           if (SYNOD_MUTANT(database_overtakes_the_log, true, false))
             end = std::min(end, core().observe().on_disk.last());
@@ -618,7 +644,7 @@ class replica {
         return database->executed(end);
       }
     }
-    return core().commit();
+    return end;
   }
 
   /// Applies committed entries within the budget; a non-leader also leaves at least `keep_backlog`
@@ -685,7 +711,8 @@ class replica {
         }
       }
       if constexpr (takes_snapshots) {
-        if (snapshot_is_due() && applier_.saves_in_place()) take_snapshot_now();
+        // A machine that has halted in this round may hold half of an entry.
+        if (snapshot_is_due() && is_running() && applier_.saves_in_place()) take_snapshot_now();
       }
     }
     if (!is_running()) end_all();
@@ -826,6 +853,11 @@ class replica {
 
   auto to_requester() noexcept {
     return [this](requester const& who, answer const& what) {
+      if constexpr (is_hosted) {
+        // To a caller, a response that it cannot read leaves the outcome unknown.
+        if (handler_->synod_withholds_response() && what.what == outcome::response) [[unlikely]]
+          return tell(who, {outcome::response, what.offset, {}, refusal::stopped, {}});
+      }
       if (!reports_index(what)) return tell(who, what);
       answer indexed = what;
       indexed.index = context_index(core().commit());

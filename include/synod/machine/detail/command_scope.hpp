@@ -6,11 +6,13 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <cstdio>
 #include <span>
 #include <vector>
 
 #include "synod/base/abi.hpp"
 #include "synod/base/compiler.hpp"
+#include "synod/base/error.hpp"
 
 namespace synod::inline SYNOD_ABI::detail {
 
@@ -23,6 +25,19 @@ struct command_id {
   std::uint32_t hash = 0;
 
   friend bool operator==(command_id const&, command_id const&) = default;
+};
+
+/// `[SHARD:]INDEX-HASH`
+struct command_id_text {
+  char text[48] = {};
+
+  explicit command_id_text(command_id const& id) noexcept {
+    char shard[16] = {};
+    if (id.shard != command_id::no_shard)
+      std::snprintf(shard, sizeof shard, "%u:", unsigned{id.shard});
+    std::snprintf(text, sizeof text, "%s%llu-%08x", shard,
+                  static_cast<unsigned long long>(id.index), unsigned{id.hash});
+  }
 };
 
 /// From the entry's stamp (caller_stamp.hpp).
@@ -42,6 +57,7 @@ struct command_scope {
   std::uint32_t executions = 0;  ///< in this entry, which may run many hooks of transactions
   bool needs_snapshot = false;   ///< so that no node replays the log up to this entry
   command_caller caller{};
+  error failure{};  ///< see `halts_after_throw`; it also sets `needs_snapshot`
 };
 
 /// Null unless `sessions` is applying a command.

@@ -22,6 +22,10 @@
 
 namespace synod::inline SYNOD_ABI::detail {
 
+/// If set, a command that throws halts its `sessions` and does not end the program. That state must
+/// then be discarded: it is a copy, or belongs to a simulated node.
+SYNOD_SHARED inline thread_local bool halts_after_throw = false;
+
 inline bool is_checked_command() noexcept {
   return current_command != nullptr && current_command->is_checked;
 }
@@ -37,6 +41,7 @@ inline command_id identify_command(context const& in, std::span<std::byte const>
 
 SYNOD_NOINLINE inline bool match_rejection(context const& in,
                                            std::span<std::byte const> call) noexcept {
+  if (current_command->failure.code != errc::ok) return true;  // the state is damaged
   for (command_id const& each : *current_command->rejected) {
     if (each.index == current_command->index && each == identify_command(in, call))
       return current_command->needs_snapshot = true;
@@ -50,36 +55,35 @@ inline bool take_rejection(context const& in, std::span<std::byte const> call) n
   return current_command->rejected != nullptr && match_rejection(in, call);
 }
 
-/// A sentence with the command's ID; empty outside a node. It allocates nothing.
+/// A sentence with the command's ID, for `failed_command_in` too; empty outside a node. It
+/// allocates nothing.
 struct rejection_advice {
   char text[224] = {};
 
   rejection_advice(context const& in, std::span<std::byte const> call) noexcept {
     if (!is_checked_command()) return;
-    command_id const id = identify_command(in, call);
-    char shard[16] = {};
-    if (id.shard != command_id::no_shard)
-      std::snprintf(shard, sizeof shard, "%u:", unsigned{id.shard});
     std::snprintf(text, sizeof text,
-                  ". If no node has ever executed this command, run `synod-log reject DIRECTORY "
-                  "%s%llu-%08x` for each node (docs/poison-commands.md)",
-                  shard, static_cast<unsigned long long>(id.index), unsigned{id.hash});
+                  ". To skip this command if every member fails at it, run `synod-log reject "
+                  "DIRECTORY %s` for each node (docs/poison-commands.md)",
+                  command_id_text{identify_command(in, call)}.text);
   }
 };
 
-/// Ends the program: a command has thrown, and would do so on every node.
-[[noreturn]] SYNOD_COLD SYNOD_NOINLINE inline void thrown_at(context const& in,
-                                                             std::string_view name,
-                                                             char const* what,
-                                                             std::span<std::byte const> call,
-                                                             char const* hook = "apply") noexcept {
-  static char text[896];
+/// A command has thrown. Ends the program, unless `halts_after_throw`.
+SYNOD_COLD SYNOD_NOINLINE inline void thrown_at(context const& in, std::string_view name,
+                                                char const* what, std::span<std::byte const> call,
+                                                char const* hook = "apply") noexcept {
+  char text[896];
   std::snprintf(text, sizeof text,
                 "machine: %s(%.*s) threw %.200s. This node aborts at this log entry, also "
                 "after a restart, until the program is fixed%s",
-                hook, static_cast<int>(name.size() < 300 ? name.size() : 300), name.data(), what,
+                hook, static_cast<int>(name.size() < 250 ? name.size() : 250), name.data(), what,
                 rejection_advice{in, call}.text);
-  violated(error{errc::broken_invariant, text, in.index.value}, {});
+  if (!halts_after_throw || current_command == nullptr)
+    violated(error{errc::broken_invariant, text, in.index.value}, {});
+  if (current_command->failure.code == errc::ok)
+    current_command->failure = {errc::broken_invariant, kept_text(text), in.index.value};
+  current_command->needs_snapshot = true;
 }
 
 /// `call` has the agreed types, and a node has decoded it before it was logged.

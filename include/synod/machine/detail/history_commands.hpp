@@ -155,6 +155,7 @@ class history_commands {
     synod::detail::current_command = nullptr;
     if (scope.needs_snapshot) [[unlikely]] {
       scope.needs_snapshot = false;
+      if (scope.failure.code != errc::ok) state.progress_.halt = scope.failure;
       if (SYNOD_MUTANT(rejections_stay_in_the_log, true, false))
         state.progress_.require_snapshot({scope.index});
     }

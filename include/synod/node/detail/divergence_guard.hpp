@@ -32,12 +32,12 @@ struct verdict_store {
   std::function<maybe_error(std::string const&)> write;
 };
 
-/// The log outlives the store.
-inline verdict_store verdicts_in(any_log& log) {
-  using synod::detail::divergence_note;
-  return {[&log] { return log.note(divergence_note).value_or(""); },
-          [&log](std::string const& text) -> maybe_error {
-            if (write_note(log, divergence_note, text).code == errc::ok) return std::nullopt;
+/// The log and the note's name outlive the store.
+inline verdict_store verdicts_in(any_log& log,
+                                 std::string_view note = synod::detail::divergence_note) {
+  return {[&log, note] { return log.note(note).value_or(""); },
+          [&log, note](std::string const& text) -> maybe_error {
+            if (write_note(log, note, text).code == errc::ok) return std::nullopt;
             return service_error{log.last_error(), failure_kind::disk};
           }};
 }
@@ -80,7 +80,9 @@ class divergence_guard {
     return headline() +
            (is_fenced() ? ": a majority has another state than this node. Check that `apply` is "
                           "deterministic and the same in all programs, then replace this node"
-                        : ": the nodes' states differ, and none has a majority") +
+                        : ": the nodes' states differ, and none has a majority. This node rejects "
+                          "calls until one has: start the absent nodes, or recover from the state "
+                          "that you trust") +
            " (docs/divergence.md)";
   }
 

@@ -6,7 +6,9 @@
 #include "synod/base/detail/suspend_macros.inc"
 
 #include <algorithm>
+#include <cstddef>
 #include <cstdint>
+#include <span>
 #include <string>
 #include <utility>
 
@@ -17,6 +19,7 @@
 #include "synod/node/detail/group_space.hpp"
 #include "synod/node/detail/group_timers.hpp"
 #include "synod/node/detail/node_budget.hpp"
+#include "synod/node/detail/rejection_tally.hpp"
 #include "synod/node/detail/state_check.hpp"
 
 namespace synod::inline SYNOD_ABI::adapters::detail {
@@ -51,6 +54,7 @@ class group_host {
   void add(Group& group) {
     groups.add(group);
     group.host = this;
+    group.has_alarm = SYNOD_MUTANT(restart_ends_the_alarm, check.has_alarm(group.id()), false);
     groups.touch(group);
   }
   /// The replica is about to be deleted.
@@ -105,6 +109,16 @@ class group_host {
         {compactor.next_turn(now), space.next_turn(), check.next_turn(), timers_.next()});
   }
 
+  /// A message about the state check, or about a command that is to be rejected.
+  void receive(Group& group, node_id from, std::span<std::byte const> bytes, instant now) {
+    if (auto const report = decode_report(bytes))
+      return group.rejections.receive(group, from, *report, now);
+    check.receive(group, from, bytes, now);
+  }
+  void report(group_id group, report_level level, std::string const& line) {
+    environment_.report(level, environment_.prefix_of(group) + line);
+  }
+
   /// Whether it has entries to apply.
   void set_busy(Group& group, bool is_busy) noexcept {
     if (std::exchange(group.is_busy, is_busy) == is_busy) return;
@@ -131,7 +145,10 @@ class group_host {
 
   /// The causes that concern the whole node; empty if there is none.
   std::string unready(instant now) const {
-    std::string const why = check.unready();
+    std::string why = check.unready();
+    groups.for_each([&](Group const& group) {
+      if (why.empty()) why = group.rejections.unready();
+    });
     return why.empty() ? disk.unready(now) : why;
   }
 

@@ -17,11 +17,13 @@
 
 #include "synod/base/abi.hpp"
 #include "synod/base/mutant.hpp"
+#include "synod/node/detail/alarm_filter.hpp"
 #include "synod/node/detail/catch_up_watch.hpp"
 #include "synod/node/detail/commit_watch.hpp"
 #include "synod/node/detail/disk_state.hpp"
 #include "synod/node/detail/group_host.hpp"
 #include "synod/node/detail/leadership_yield.hpp"
+#include "synod/node/detail/rejection_vote.hpp"
 #include "synod/node/detail/snapshot_buffer.hpp"
 #include "synod/node/detail/snapshot_streams.hpp"
 #include "synod/raft/snapshot.hpp"
@@ -95,6 +97,7 @@ class hosted_group {
         group.served_at = group.host->budget.last_step_end();
         group.host->on_applied(group.id(), index, in_database);
       }
+      if (group.has_alarm) group.applied_under_alarm(command);
       group.on_applied(index, command, state);
     }
     void restored(log_index index, Machine const& state) noexcept {
@@ -114,6 +117,16 @@ class hosted_group {
     synod::detail::received_prefix partial_snapshot() const noexcept {
       return group.partial_snapshot_;
     }
+    log_index synod_apply_limit(log_index applied) const noexcept {
+      return group.rejections.limit(applied, group.log());
+    }
+    bool synod_blocks(payload entries) const noexcept {
+      return group.has_alarm && detail::is_blocked_by_alarm(group, entries);
+    }
+    bool synod_blocks(std::span<std::byte const> query) const noexcept {
+      return group.has_alarm && !group.serves_under_alarm(query);
+    }
+    bool synod_withholds_response() const noexcept { return group.withholds_response_; }
     bool holds_proposals() const noexcept {
       if (group.disk != nullptr) return group.disk->holds_proposals();
       return group.host != nullptr && group.has_quota() && group.host->space.holds_proposals(group);
@@ -148,10 +161,12 @@ class hosted_group {
   std::uint64_t unreviewed_bytes = 0;
   bool is_touched = false;
   bool is_busy = false;
+  bool has_alarm = false;  ///< the states differ, and none has a majority
   log_usage logged;
   space_usage space;
   memory_usage memory;
   check_status<state_type> check;
+  rejection_vote rejections;
   std::shared_ptr<synod::detail::disk_state> disk;  ///< null for a machine in memory
 
   group_id id() const noexcept { return id_; }
@@ -172,6 +187,16 @@ class hosted_group {
     if (SYNOD_MUTANT(loading_node_leads, !replica_, true)) return false;
     if (SYNOD_MUTANT(loading_leader_forgets_commits, false, true)) return false;
     return catch_up_.is_lagging(*replica_) || (disk && disk->is_stalled());
+  }
+  void set_alarm(bool is_raised, instant now) noexcept {
+    has_alarm = SYNOD_MUTANT(alarm_keeps_serving, is_raised, false);
+    withholds_response_ = false;
+    resume(now);
+  }
+  /// The replica looks again at its held queries, and at what it may apply.
+  void resume(instant now) noexcept {
+    replica_->synod_resume(now);
+    self().on_progress();
   }
   /// In place of `transmit`, for a chunk of a snapshot.
   bool send_chunks(node_id to, auto const& request, payload bytes) noexcept {
@@ -246,6 +271,10 @@ class hosted_group {
   // --- defaults ---
 
   static constexpr bool keeps_log_in_memory = false;
+  /// Its commands have IDs, and its nodes announce their versions.
+  static constexpr bool is_typed = requires(state_type const& state) { state.types(); };
+  /// Of a command or query for the machine.
+  static bool serves_under_alarm(std::span<std::byte const>) noexcept { return false; }
   static node_id node_of(node_id member) noexcept { return member; }
   static bool has_quota() noexcept { return true; }
   /// Null unless the member is connected.
@@ -256,7 +285,8 @@ class hosted_group {
   static void on_restored(log_index, Machine const&) noexcept {}
   instant lease_clock() const noexcept { return static_cast<Self const&>(*this).now(); }
   std::optional<instant> next_deadline() const noexcept {
-    std::optional<instant> const due = replica_->next_deadline();
+    std::optional<instant> due = replica_->next_deadline();
+    if (auto const asks = rejections.next_deadline(); asks && (!due || asks < due)) due = asks;
     std::optional<instant> const of_disk = disk && due ? disk->next_deadline() : std::nullopt;
     return of_disk ? std::min(due, of_disk) : due;
   }
@@ -276,10 +306,16 @@ class hosted_group {
       yield_ = {};
     }
     commits_.turn(*replica_, now, core_time);
+    if constexpr (Self::is_typed) {
+      if (!rejections.is_idle()) rejections.turn(self(), now);
+    }
     if constexpr (may_be_on_disk) {
       if (!disk) return;
       error const failure = disk->settle(now);
-      if (failure.code != errc::ok) return replica_->stop(failure, now);
+      if (failure.code != errc::ok) {
+        rejections.on_failure(self(), failure);
+        return replica_->stop(failure, now);
+      }
       if constexpr (takes_chunks) {
         send_full_snapshots();
         disk->set_open_transfer(spare_disk != 0 && has_open_transfer());
@@ -378,6 +414,12 @@ class hosted_group {
 
   Self& self() noexcept { return static_cast<Self&>(*this); }
 
+  /// No command prompts a check any more, but other members may form a majority.
+  SYNOD_NOINLINE void applied_under_alarm(std::span<std::byte const> entry) noexcept {
+    withholds_response_ = SYNOD_MUTANT(alarm_responds_to_logged_commands,
+                                       detail::is_blocked_by_alarm(self(), entry), false);
+    if (SYNOD_MUTANT(alarm_outlives_its_members, entry.empty(), false)) check.is_unchecked = true;
+  }
   void note_size(std::uint64_t bytes) noexcept {
     space.measured_index = *std::exchange(measures_at_, std::nullopt);
     space.measured_bytes = bytes;
@@ -432,6 +474,7 @@ class hosted_group {
   }
 
   group_id id_;
+  bool withholds_response_ = false;       // to the entry that was applied last
   instant last_time_;                     // replicated
   std::optional<instant> time_moved_at_;  // local
   std::uint64_t max_held_bytes_ = 0;

@@ -87,6 +87,7 @@ class state_check {
     return found == entries_.end() ? nullptr : &found->second.guard;
   }
   std::size_t alarms() const noexcept { return alarms_.size(); }
+  bool has_alarm(group_id id) const noexcept { return alarms_.contains(id); }
   /// Empty unless some group has an alarm.
   std::string unready() const {
     if (alarms_.empty()) return {};
@@ -292,8 +293,9 @@ class state_check {
     divergence_guard& guard = entry_of(id).guard;
     guard.serve(now, [this](node_id node) { return environment_.is_up(node); });
     if (guard.next_deadline()) undecided_.insert(id);
-    alarms_.erase(id);
+    bool const had_alarm = alarms_.erase(id) != 0;
     if (guard.is_raised()) alarms_.insert(id);
+    if (had_alarm != guard.is_raised()) groups_.at(id).set_alarm(guard.is_raised(), now);
     if (SYNOD_MUTANT(diverged_replica_keeps_serving, guard.is_fenced(), false))
       environment_.on_diverged(id, guard);
   }

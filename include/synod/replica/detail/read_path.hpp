@@ -36,6 +36,8 @@ class read_path {
            instant now) noexcept {
     if (!node.is_running()) return node.refuse(who, refusal::stopped);
     if (query.size() > queries_.max_bytes()) return node.refuse(who, refusal::too_large);
+    if (node.is_blocked(query) && who.mode != query_mode::read_index)
+      return node.refuse(who, refusal::no_quorum);
     bool runs_here = false;
     if constexpr (Replica::supports_follower_reads)
       runs_here = who.is == requester::kind::client && node.follower_.runs_queries(node);
@@ -153,6 +155,7 @@ class read_path {
   }
   bool answer_query(Replica& node, requester const& who,
                     std::span<std::byte const> query) noexcept {
+    if (node.is_blocked(query)) return node.refuse(who, refusal::no_quorum), true;
     answer said = node.applier_.ask(query);
     if (node.reports_index(said)) said.index = node.context_index(node.applied());
     bool const is_blocked = said.what == outcome::pending;

@@ -56,6 +56,7 @@ class write_path {
     if (!node.is_running()) return node.refuse(who, refusal::stopped);
     if (entries.entries == 0 || framed_size(entries) != entries.bytes.size())
       return node.refuse(who, refusal::impossible);
+    if (node.is_blocked(entries)) return node.refuse(who, refusal::no_quorum);
     // Reserve room for a leading time entry.
     if (entries.bytes.size() > max_batch_bytes_ ||
         entries.entries > max_uncommitted_ - (Replica::moves_time ? 1 : 0)) {

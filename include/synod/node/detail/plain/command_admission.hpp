@@ -30,8 +30,10 @@ class command_admission final : synod::detail::command_gate {
   ~command_admission() { calls_.set_gate(nullptr); }
 
   void set_call_types(std::span<synod::detail::call_type const> types) noexcept { types_ = types; }
-  /// After each turn. This node's own calls are checked only near a limit.
-  void serve() noexcept { calls_.set_gate(space_.is_tight(group_) ? this : nullptr); }
+  /// After each turn. This node's own calls are checked only near a limit or under the alarm.
+  void serve() noexcept {
+    calls_.set_gate(group_.has_alarm || space_.is_tight(group_) ? this : nullptr);
+  }
 
   /// `filter_proposal` for a remote client.
   payload admit_remote(ticket id, payload entries, bool is_legacy, auto const& respond) {
@@ -67,6 +69,8 @@ class command_admission final : synod::detail::command_gate {
 
   auto const& sessions() const noexcept { return group_.replica().machine(); }
   call_status admit(delivery how, std::span<std::byte const> bytes) override {
+    if (group_.has_alarm && (!is_entry(how) || machine::detail::reaches_machine(bytes)))
+      return call_status::diverged;
     bool const grows = is_entry(how)
                            ? growing_request(bytes, sessions(), allowed_command{*this}).has_value()
                            : !is_allowed(bytes);

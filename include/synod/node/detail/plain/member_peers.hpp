@@ -43,7 +43,7 @@ struct member_peers {
       member.guard_->receive_claim(from, bytes);
       if (before != member.members_.changes() || member.members_.is_applicant(from)) member.wake();
     } else if (what.type == forwarded_type::state_check) {
-      member.group_host_.check.receive(member.group_, from, bytes, member.now());
+      member.group_host_.receive(member.group_, from, bytes, member.now());
       member.wake();
     } else if (what.type == forwarded_type::space) {
       member.group_host_.space.receive(from, space_exchange::read(what));

@@ -26,8 +26,8 @@
 #include "synod/node/detail/plain/group_turn.hpp"
 #include "synod/node/detail/plain/querying_member.hpp"
 #include "synod/node/detail/plain/stored_plan.hpp"
+#include "synod/node/detail/rejection_ledger.hpp"
 #include "synod/node/service_tuning.hpp"
-#include "synod/service/detail/rejected_commands.hpp"
 #include "synod/service/detail/wide_log.hpp"
 #include "synod/service/outstanding_calls.hpp"
 #include "synod/service/service_options.hpp"
@@ -148,9 +148,11 @@ class replica_group {
       node_.stamps_own_calls = !options_.administrators.empty();
       synod::detail::command_scope& scope = sessions::history_access::commands(initial);
       scope.is_checked = true;
-      rejected_ =
-          synod::detail::rejected_in(node_.log().note(synod::detail::rejected_note).value_or(""));
-      if (!rejected_.empty()) scope.rejected = &rejected_;
+      any_log& log = node_.group().log();
+      rejections_.emplace(verdicts_in(log, synod::detail::rejected_note),
+                          verdicts_in(log, synod::detail::rejecting_note));
+      scope.rejected = rejections_->for_machine();
+      node_.group().rejections.attach(*rejections_, scope.shard);
     }
     if (error const wrong = node_.start(std::move(initial)); wrong.code != errc::ok) {
       refuse(log_option(), node_.in_words(wrong), failure_kind::data);
@@ -311,7 +313,7 @@ class replica_group {
   std::vector<peer_location> nodes_;
   outstanding_calls& calls_;
   group_observer& observer_;
-  std::vector<synod::detail::command_id> rejected_;
+  std::optional<rejection_ledger> rejections_;  // of a typed machine
   member_events events_{*this};
   member_type node_;
   command_admission<typename member_type::group_type> admission_{node_.group(), node_.space(),

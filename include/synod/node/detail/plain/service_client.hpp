@@ -79,6 +79,7 @@ class service_client final : public remote_client {
     calls_.send(*this, now);
     check_health(now);
     if (link() != nullptr && calls_.waits()) timeout_.set(gives_up_at());
+    if (has_met_alarm_ && !calls_.waits()) timeout_.set(now);
   }
 
   // --- for `outstanding_calls::send` ---
@@ -171,6 +172,9 @@ class service_client final : public remote_client {
     if (node_version_ != 0) send(forwarded_type::read_index, health_check, {});
   }
   void on_timeout() {
+    // That node may be cut off from a majority that has ended the alarm.
+    if (link() != nullptr && has_met_alarm_ && !calls_.waits())
+      return drop(*link(), {"its state has diverged"});
     if (link() == nullptr || !calls_.waits()) return;
     if (host_.now() < gives_up_at()) return timeout_.set(gives_up_at());
     set_unanswered(true);
@@ -213,6 +217,7 @@ class service_client final : public remote_client {
     if (!after_barrier_.empty() && continues_after_barrier(what)) {
       on_activity_();
     } else if (what.number != health_check.value) {
+      if (what.reason == refusal::no_quorum && servers() > 1) has_met_alarm_ = true;
       if (what.reason == refusal::overloaded) answered_at_ = host_.now();  // busy, not broken
       calls_.on_answer({what.number}, {what.outcome, what.offset, in->bytes, what.reason,
                                        what.leader, synod::detail::index_in(what)});
@@ -231,6 +236,7 @@ class service_client final : public remote_client {
     if (link() == nullptr) calls_.set_connection_rejected(status.has_value());
     if (server != current_) return;
     is_in_trouble_ = true;
+    has_met_alarm_ = false;
     after_barrier_.clear();
     calls_.disconnected();
     current_ = {current_.value % servers() + 1};
@@ -251,6 +257,7 @@ class service_client final : public remote_client {
   std::uint32_t node_version_ = 0;  // from its `ready` frame; 0: it holds no queries
   bool has_asked_ = false;          // a call was waiting in the last turn
   bool is_in_trouble_ = false;
+  bool has_met_alarm_ = false;  // on this connection
   alarm_queue::alarm timeout_{host_, [this] { on_timeout(); }};
 };
 

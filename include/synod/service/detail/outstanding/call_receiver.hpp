@@ -27,6 +27,10 @@ class call_receiver {
     all.note_answered(which);
     switch (what.what) {
       case outcome::refused:
+        // The divergence alarm. Other entries were only in the same proposal as a command.
+        if (what.reason == refusal::no_quorum && one.is_call() &&
+            (one.what == slot_kind::query || machine::detail::reaches_machine(one.bytes)))
+          return all.give_up(which, call_status::diverged);
         all.pacing.on_refusal(one,
                               what.reason == refusal::full || what.reason == refusal::overloaded);
         return all.retry(which);

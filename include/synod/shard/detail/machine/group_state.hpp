@@ -64,6 +64,8 @@ class group_state {
   virtual void visit_limits(limit_visitor const&) {}
   virtual std::size_t call_kind(byte_view command) const noexcept { return kind_of_bytes(command); }
   virtual bool allowed_when_full(byte_view /*command*/) const { return true; }
+  /// Whether the divergence alarm lets this command or query pass.
+  virtual bool serves_under_alarm(byte_view /*request*/) const { return true; }
 
   /// Of a command or query to a data shard. It does not depend on the state.
   virtual bool is_administrative(byte_view /*request*/) const { return false; }

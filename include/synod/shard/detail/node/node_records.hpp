@@ -33,10 +33,11 @@ inline std::string record_text(group_storage const& storage, std::string_view na
 }
 
 /// The storage outlives the store.
-inline adapters::detail::verdict_store verdicts_in(group_storage& storage, group_id group) {
-  return {[&storage, group] { return record_text(storage, divergence_record(group)); },
-          [&storage, group](std::string const& text) -> maybe_error {
-            storage.put_record(divergence_record(group), std::as_bytes(std::span{text}));
+inline adapters::detail::verdict_store verdicts_in(group_storage& storage,
+                                                   std::string_view record) {
+  return {[&storage, name = std::string{record}] { return record_text(storage, name); },
+          [&storage, name = std::string{record}](std::string const& text) -> maybe_error {
+            storage.put_record(name, std::as_bytes(std::span{text}));
             if (storage.sync().code == errc::ok) return std::nullopt;
             return service_error{storage.failure_text(), failure_kind::disk};
           }};

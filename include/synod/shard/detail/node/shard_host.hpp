@@ -19,7 +19,7 @@
 
 #include "synod/base/abi.hpp"
 #include "synod/node/detail/alarm_queue.hpp"
-#include "synod/service/detail/rejected_commands.hpp"
+#include "synod/node/detail/rejection_ledger.hpp"
 #include "synod/service/outstanding_calls.hpp"
 #include "synod/shard/detail/group_storage.hpp"
 #include "synod/shard/detail/machine/request_adapter.hpp"
@@ -92,8 +92,7 @@ class shard_host final : public hosted_groups, group_owner, adapters::detail::ho
       if (message.signal == sleep_signal::state_check) {
         if (!is_stopped_ && find(message.group) != nullptr &&
             at(message.group).self() == message.to)
-          host_.check.receive(at(message.group), node_of(message.from), message.attached.bytes,
-                              now);
+          host_.receive(at(message.group), node_of(message.from), message.attached.bytes, now);
       } else if (shard_replica* const group = recipient_of(message)) {
         touch_for(message, *group).receive(message, now);
       }
@@ -261,8 +260,7 @@ class shard_host final : public hosted_groups, group_owner, adapters::detail::ho
     group_sessions made{{port_.initial_state(id), responses_.room(group_machine::buffer_bytes)},
                         options_.max_sessions,
                         kept_response_bytes(options_, id)};
-    group_sessions::history_access::commands(made) = {true, id,
-                                                      rejected_.empty() ? nullptr : &rejected_};
+    group_sessions::history_access::commands(made) = {true, id, rejections_.for_machine()};
     return made;
   }
   shard_replica* open(group_id id, node_id self, bool is_preferred) {
@@ -279,6 +277,7 @@ class shard_host final : public hosted_groups, group_owner, adapters::detail::ho
                              .max_message_bytes = max_proposal_bytes};
     auto group = std::make_unique<shard_replica>(id, storage_.open(id, self),
                                                  static_cast<group_owner&>(*this));
+    if (id != metadata_group) group->rejections.attach(rejections_, id);
     error const bad = group->start(
         core, replica_settings(options_, slots_.size() - 1, workers_.snapshots != nullptr),
         initial_machine(id), is_preferred, node_.now());
@@ -326,7 +325,7 @@ class shard_host final : public hosted_groups, group_owner, adapters::detail::ho
   }
   std::string prefix_of(group_id id) const override { return group_label(id) + ": "; }
   adapters::detail::verdict_store verdicts_of(group_id id) override {
-    return verdicts_in(storage_, id);
+    return verdicts_in(storage_, divergence_record(id));
   }
   void on_diverged(group_id id, adapters::detail::divergence_guard const& guard) override {
     fail(failure_kind::data, prefix_of(id) + guard.explanation());
@@ -471,7 +470,8 @@ class shard_host final : public hosted_groups, group_owner, adapters::detail::ho
   host_port& port_;
   shard_workers workers_;
   proposal_adapter adapter_{max_proposal_bytes - outstanding_calls::proposal_overhead};
-  std::vector<command_id> rejected_ = rejected_in(record_text(storage_, rejected_note));
+  adapters::detail::rejection_ledger rejections_{verdicts_in(storage_, rejected_note),
+                                                 verdicts_in(storage_, rejecting_note)};
   bool is_stopped_ = false;
   bool is_turn_due_ = false;
   std::uint64_t era_floor_ = 0;      // the highest of any replica

@@ -199,10 +199,13 @@ class shard_replica final
   }
 
   std::optional<instant> next_deadline() const noexcept {
-    return SYNOD_MUTANT(sleep_stops_replicated_time, true, !is_asleep()) ? replica_->next_deadline()
-                                                                         : std::nullopt;
+    return SYNOD_MUTANT(sleep_stops_replicated_time, true, !is_asleep())
+               ? hosted_group::next_deadline()
+               : std::nullopt;
   }
   static constexpr bool keeps_log_in_memory = true;
+  static constexpr bool is_typed = true;
+  bool serves_under_alarm(byte_view request) const { return state().serves_under_alarm(request); }
   static node_id node_of(node_id member) noexcept { return sharding::node_of(member); }
   /// The backup of a full shard is above the quota.
   bool has_quota() const noexcept {

@@ -114,6 +114,7 @@ class shard_state : public group_state {
       return is_command ? is_allowed(one.call) : one.what != action::capture;
     });
   }
+  bool serves_under_alarm(byte_view request) const override { return !runs_user_code(request); }
   bool is_administrative(byte_view bytes) const override {
     auto const is_marked = [this](byte_view call) {
       return has_flag(config().calls, call, &call_type::is_administrative);

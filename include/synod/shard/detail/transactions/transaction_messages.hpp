@@ -219,6 +219,20 @@ using data_request =
                  await_locks, locked_query, read_image, write_image, drop_image, stage_image,
                  pinned_image, hold_transaction, list_prepared, list_torn>;
 
+/// Whether a `data_request` has a new call for the user's machine, or loads one. Backups have none,
+/// nor have the requests that end a transaction.
+inline bool runs_user_code(byte_view bytes) {
+  auto const request = decode<data_request>(bytes);
+  if (!request) return false;
+  if (auto const* const step = std::get_if<transaction_step>(&*request)) {
+    return std::ranges::any_of(step->operations, [](shard_operation const& one) {
+      return one.what != action::none && one.what != action::capture;
+    });
+  }
+  return std::holds_alternative<plain_call>(*request) ||
+         std::holds_alternative<locked_query>(*request);
+}
+
 enum class step_verdict : std::uint8_t {
   ok,
   queued,
