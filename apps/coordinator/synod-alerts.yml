@@ -57,8 +57,8 @@ groups:
         expr: synod_state_diverged_index > 0 or synod_groups_diverged > 0
         labels: {severity: critical}
         annotations:
-          summary: 'The state of {{ $labels.instance }} differs from that of another replica'
-          action: Stop any upgrade, and see docs/divergence.md.
+          summary: 'The state of {{ $labels.instance }} differs from that of another replica, so it rejects calls'
+          action: Stop any upgrade, start the nodes that are down, and see docs/divergence.md.
 
   - name: synod-resources
     rules:

@@ -33,6 +33,7 @@ enum class status_code : std::uint8_t {
   unimplemented = 12,
   internal = 13,
   unavailable = 14,
+  data_loss = 15,
 };
 
 struct rpc_status {

@@ -26,7 +26,7 @@ def divergence_without_a_majority_raises_an_alarm(cluster):
     for node in cluster.initial:
         node.wait_for(lambda node=node: node.metric(cluster.divergence_metric), "an alarm")
         node.wait_for(lambda node=node: node.fetch("/readyz")[0] == 503, "/readyz to fail")
-        node.write("second")
+        node.expect_unavailable()
 
 
 @case("Divergence that a majority shares")

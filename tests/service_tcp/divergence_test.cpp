@@ -115,7 +115,7 @@ TEST_CASE("a diverged node stops, names the index, and starts again only by forc
     third.reset();
     REQUIRE(second.call(fill{1}));
     REQUIRE(eventually([&] { return second.metrics().state_diverged != log_index{}; }));
-    CHECK(second.call(fill{1}));  // an alarm does not stop calls
+    CHECK(second.call(fill{1}).status() == call_status::diverged);
 
     third = std::make_unique<service<table>>(three.options(3));
     REQUIRE(eventually([&] { return !first.failure().empty(); }));

@@ -35,6 +35,19 @@ struct backup_rig : blob_rig {
   std::string file = directory / "backup";
 };
 
+TEST_CASE_METHOD(backup_rig, "pinned backup: works under the divergence alarm") {
+  start({1, 2, 3});
+  fill(10);
+  blobs::host_names = {"one", "two", "three"};
+  service.call(key(1), store_host_name{}).value();
+  world.pass(seconds(10));
+  REQUIRE(put(key(1), 1) == call_status::diverged);
+  backup(service, file);
+  start_empty();
+  restore(service, file);
+  CHECK(size_of(key(1)) == 11);
+}
+
 TEST_CASE("pinned backup: is of one instant, whenever a node crashes") {
   for (std::uint64_t delay = 0; delay < 60; delay += 6) {
     backup_rig rig;

@@ -94,12 +94,18 @@ TEST_CASE_METHOD(divergence_rig, "shard divergence: an alarm lasts until a major
     CHECK(metric(id, "groups_diverged") == 1);
     CHECK(node(id).unready().starts_with("shard 1: state diverged"));
   }
+  CHECK(put(key(1), 1) == call_status::diverged);
+  CHECK(service.call(key(1), blob_size{"host"}).status() == call_status::diverged);
+  CHECK(service.transact(on(key(0), put_blob{"a", "x"}), on(key(1), put_blob{"b", "x"})).status() ==
+        call_status::diverged);
+  CHECK(put(key(0), 1) == call_status::done);
   blobs::host_names = {"one"};
   start({3});
   world.pass(seconds(10));
   CHECK(has_failed(1) != has_failed(2));
   CHECK(has_reported("the alarm is over"));
   CHECK(node(has_failed(1) ? 2 : 1).unready().empty());
+  CHECK(put(key(1), 1) == call_status::done);
 }
 
 }  // namespace
