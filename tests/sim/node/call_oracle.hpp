@@ -40,6 +40,7 @@ class call_oracle final : private reply_handler {
 
   explicit call_oracle(group_facts& facts) : facts_(&facts), sim_(facts.sim) {}
 
+  std::uint64_t next_token() const noexcept { return first_token + calls_.size(); }
   /// Adds a call to `queue`, whose next turn sends it.
   command submit(caller& from, auto& queue, delivery how, bool is_ordered, instant until,
                  bool must_fit = false) {

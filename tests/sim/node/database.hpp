@@ -4,6 +4,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <stdexcept>
 #include <string>
 #include <utility>
 #include <vector>
@@ -13,10 +14,27 @@
 
 namespace synod::inline SYNOD_ABI::detail::node_sim {
 
-struct chain_database {
-  /// A command with this token throws.
-  static constexpr std::uint64_t poison = 0xdead;
+/// What `apply` does wrong on one host, for any typed machine.
+struct apply_fault {
+  std::uint64_t token = UINT64_MAX;
+  bool throws = false;        ///< at the command with that token
+  bool has_executed = false;  ///< that command, ever
+  char variant = 0;           ///< from that command on, it becomes part of the state
 
+  /// `extra` is saved, but no response shows it.
+  void apply(std::uint64_t command, std::string& extra) {
+    if (command >= token && variant != 0) extra.assign(1, variant);
+    if (command == token && throws) {
+      extra += "half of a command";
+      throw std::runtime_error("poison");
+    }
+    has_executed = has_executed || command == token;
+  }
+};
+/// Of the host that is applying a command to a machine in memory.
+inline apply_fault* current_fault = nullptr;
+
+struct chain_database {
   struct commit {
     std::string checkpoint;
     std::string record;        ///< the chain; empty: none
@@ -27,6 +45,7 @@ struct chain_database {
   std::vector<commit> commits{1};  ///< the last one that was synced, and all later ones
 
   bool is_nearly_full = false;
+  apply_fault fault;
 
   static chain_state state_in(std::string const& record) {
     return record.empty() ? chain_state{} : read_chain(std::as_bytes(std::span{record})).value();

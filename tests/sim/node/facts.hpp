@@ -98,7 +98,7 @@ struct group_facts {
   /// Of the programs that are installed from now on.
   std::uint32_t protocol = protocol_version;
   bool has_older_machine = false;  ///< likewise
-  bool has_poison = false;         ///< a command throws, and has not been rejected
+  bool has_poison = false;         ///< `apply` is faulty, so nodes may stop
   std::string last_failure;        ///< of any node
   std::deque<disk_record> disks;
   std::deque<member_run> runs;

@@ -1,10 +1,9 @@
 // SPDX-License-Identifier: BSL-1.0
-// A command that throws on every node. It needs a machine on disk: any other aborts the process.
+// A command that throws on every node.
 #pragma once
 
 #include <cstddef>
 #include <string>
-#include <string_view>
 
 #include "synod/service/reject_command.hpp"
 #include "tests/sim/node/script_base.hpp"
@@ -21,16 +20,13 @@ class poison_scripts : public script_base {
     group_.has_older_machine = true;  // one with migrations never replays
     bootstrap({1, 2, 3});
     group_.has_poison = true;
-    running(1).add(
-        {.until = hosts_[1].now() + seconds(5)},
-        group_.kind.encode(node_sim::chain_call::command, node_sim::chain_database::poison));
-    running(1).turn();
+    for (std::size_t const node : {1U, 2U, 3U})
+      group_.slots[node].disk->database.fault = {group_.calls().next_token(), true};
+    group_.call(1, delivery::exactly_once, false, seconds(2));
     sim_.run_for(seconds(3));
-    constexpr std::string_view before_id = "reject DIRECTORY ";
-    std::size_t const at = group_.last_failure.find(before_id);
-    if (at == std::string::npos) return sim_.fail("no node names the command");
-    std::string id = group_.last_failure.substr(at + before_id.size());
-    id.resize(id.find('`'));
+    auto const command = detail::failed_command_in(group_.last_failure);
+    if (!command) return sim_.fail("no node names the command");
+    std::string const id = detail::command_id_text{*command}.text;
     for (std::size_t const node : {1U, 2U, 3U}) {
       kill(node);
       error outcome;
@@ -40,9 +36,11 @@ class poison_scripts : public script_base {
       disk.run_tool(reject);
       if (outcome.code != errc::ok) return sim_.fail(outcome.what);
     }
+    for (int round = 0; round < 8; ++round, sim_.run_for(seconds(1))) {
+      for (std::size_t const node : {1U, 2U, 3U}) group_.start(node);  // unless it runs
+    }
     group_.has_poison = false;
-    for (std::size_t const node : {1U, 2U, 3U}) group_.start(node);
-    install(4, {1, 2, 3, 4}, true);
+    install(4, {1, 2, 3, 4}, true).disk->database.fault = group_.slots[1].disk->database.fault;
     group_.start(4);
     for (std::size_t const node : {1U, 2U, 3U, 4U}) write(node);
   }

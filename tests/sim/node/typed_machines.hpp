@@ -44,6 +44,7 @@ struct typed_chain {
   chain_state state() const { return chain_database::state_in(record); }
 
   std::string apply(context const& in, append_token const& call) {
+    if (current_fault != nullptr) current_fault->apply(call.token, padding);
     chain_state next = state();
     append_to_chain(next, call.is_from_replica ? 0 : call.token, in.index, limit);
     return record = chain_record(next);
@@ -96,7 +97,7 @@ class disk_chain : public disk_machine {
   std::string apply(context const& in, append_token const& call) {
     if (schema_.size() != in.version * migration_steps) throw std::runtime_error("another schema");
     std::string response = open_.apply(in, call);
-    if (call.token == chain_database::poison) throw std::runtime_error("poison");
+    files_->fault.apply(call.token, adopted_);
     (*on_apply_)(state());
     return response;
   }

@@ -23,14 +23,17 @@ class observed final : public any_typed_machine::holder<Machine> {
   using holder = any_typed_machine::holder<Machine>;
 
  public:
-  observed(typed_machine<Machine> initial, chain_machine::observer const& on_apply)
-      : holder(std::move(initial)), on_apply_(on_apply) {}
+  observed(typed_machine<Machine> initial, chain_machine::observer const& on_apply,
+           apply_fault& fault)
+      : holder(std::move(initial)), on_apply_(on_apply), fault_(fault) {}
 
   any_typed_machine::base* copy() const override { return new observed(*this); }
   std::size_t apply(context const& in, std::span<std::byte const> command,
                     std::span<std::byte> out) noexcept override {
     std::uint64_t const before = state_of(this->value.value()).length;
+    current_fault = &fault_;
     std::size_t const size = holder::apply(in, command, out);
+    current_fault = nullptr;
     if (chain_state const after = state_of(this->value.value()); after.length != before)
       on_apply_(after);
     return size;
@@ -38,17 +41,19 @@ class observed final : public any_typed_machine::holder<Machine> {
   result<any_typed_machine> restored(std::span<std::byte const> bytes) const override {
     auto made = this->value.restored(bytes);
     if (!made) return made.error();
-    return any_typed_machine{std::make_unique<observed>(std::move(made).value(), on_apply_)};
+    return any_typed_machine{
+        std::make_unique<observed>(std::move(made).value(), on_apply_, fault_)};
   }
 
  private:
   chain_machine::observer const& on_apply_;
+  apply_fault& fault_;
 };
 
 template <class Machine>
 typed_setup in_memory(service_setup const& setup, Machine initial) {
   return {any_typed_machine{std::make_unique<observed<Machine>>(
-              typed_machine<Machine>{std::move(initial)}, *setup.on_apply)},
+              typed_machine<Machine>{std::move(initial)}, *setup.on_apply, setup.database->fault)},
           [](any_typed_machine const& machine) { return state_of(machine.value<Machine>()); },
           detail::call_table<Machine>()};
 }

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <optional>
 #include <set>
@@ -44,6 +45,10 @@ struct ledger {
   bool has_unpaired_hook = false;
   std::uint64_t initial_variant = 0;  ///< all replicas must adopt the same
 
+  enum class hook : std::uint8_t { apply, prepare, commit, abort };
+  /// If set, it is called first, and may throw.
+  static inline std::function<void(ledger&, hook, change_account const&)> on_hook;
+
   static constexpr std::int64_t probe_amount = 100;
   bool allowed_when_full(change_account const& change) const {
     return change.amount == probe_amount;
@@ -51,20 +56,27 @@ struct ledger {
 
   /// Responds with the state before the change.
   fallible<account_state> apply(change_account const& change) {
+    if (on_hook) on_hook(*this, hook::apply, change);
     auto before = vote(change);
     if (before.done()) write(change);
     return before;
   }
   fallible<account_state> prepare(transaction id, change_account const& change) {
+    if (on_hook) on_hook(*this, hook::prepare, change);
     auto before = vote(change);
     if (before.done() && !prepared.insert({id, change.account}).second) has_unpaired_hook = true;
     return before;
   }
   void commit(transaction id, change_account const& change) {
-    abort(id, change);
+    if (on_hook) on_hook(*this, hook::commit, change);
+    release(id, change);
     write(change);
   }
   void abort(transaction id, change_account const& change) {
+    if (on_hook) on_hook(*this, hook::abort, change);
+    release(id, change);
+  }
+  void release(transaction id, change_account const& change) {
     if (prepared.erase({id, change.account}) == 0) has_unpaired_hook = true;
   }
 

@@ -60,7 +60,10 @@ class shard_process final : public node_sim::simulated_driver, public scheduler 
       : simulated_driver(in, clock_offset), world_(in), net_(net), host_(host) {}
   ~shard_process() { kill(false); }
 
-  instant now() const noexcept override { return simulated_driver::now(); }
+  /// For a machine that is to fail on some hosts: a node reads its clock before it applies entries.
+  static inline thread_local std::size_t running_host = 0;
+
+  instant now() const noexcept override { return running_host = host_, simulated_driver::now(); }
   bool can_block() const override { return !world_.is_running(); }
   void run_until(bool const& is_done) override { world_.run_until(is_done); }
 
