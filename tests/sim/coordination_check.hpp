@@ -34,14 +34,27 @@ class coordination_check {
 
   void use_any(Caller const& via) {
     duration const ttl = milliseconds(200 + sim_.below(1500));
-    switch (sim_.below(8)) {
+    challenge(via);
+    switch (sim_.below(9)) {
       case 0: return put(via);
       case 1: return add(via);
       case 2: return read(via);
       case 3: return produce(via);
       case 4: return consume(via, ttl, sim_.one_in(3));
       case 5: return attach(via, ttl);
+      case 6: return hold_new_lock(via);
       default: return contend(via, ttl);
+    }
+  }
+  /// Takes a lock that nobody else wants until the next era, and keeps it for the longest TTL.
+  void hold_new_lock(Caller const& via) {
+    try_lock(via, std::to_string(++lock_names_), longest_ttl);
+  }
+  /// Requests the locks whose holders belong to an earlier era, and still rely on them.
+  void challenge(Caller const& via) {
+    for (auto const& [lock, holder] : holders_) {
+      if (holder.era != era_ && sim_.now() < holder.until && sim_.one_in(2))
+        try_lock(via, lock, milliseconds(500));
     }
   }
   /// A recovery may lose any write, but no number is issued again.
@@ -51,8 +64,14 @@ class coordination_check {
   }
 
   /// After the faults. Returns what is still missing since `healed`, and asks for it.
+  std::string probe_lock(Caller const& via, instant healed) {
+    if (last_grant_ >= healed) return {};
+    challenge(via);
+    contend(via, longest_ttl);
+    return "locks: nobody gets the lock";
+  }
   std::string probe(Caller const& via, instant healed) {
-    if (last_grant_ < healed) return contend(via, seconds(5)), "locks: nobody gets the lock";
+    if (last_grant_ < healed) return probe_lock(via, healed);
     if (!known_.undelivered.empty())
       return consume(via, seconds(5), false), "queue: a message is never delivered";
     if (last_found_empty_ >= healed) return {};
@@ -73,6 +92,11 @@ class coordination_check {
     std::uint64_t newest = 0;
     std::set<std::uint64_t> all{};
   };
+  struct lock_holder {
+    lease_id lease{};
+    std::size_t era = 0;
+    instant until{};
+  };
   /// From the responses of this era.
   struct known_state {
     std::int64_t revision = 0;
@@ -82,6 +106,7 @@ class coordination_check {
     std::set<std::uint64_t> acknowledged;
   };
 
+  static constexpr duration longest_ttl = seconds(5);  // the `max_ttl` of the simulated locks
   static constexpr char const* name = "name";  // of the lock, key, topic, counter and service
 
   /// `earlier` was the newest when the call began.
@@ -94,10 +119,11 @@ class coordination_check {
 
   void contend(Caller const& via, duration ttl) {
     namespace calls = coordination::lock_calls;
-    via.send(grant_lease{ttl}, [=, this, began = sim_.now()](lease_id lease) {
+    via.send(grant_lease{ttl}, [=, this, era = era_, began = sim_.now()](lease_id lease) {
       auto const hold = [=, this, earlier = tokens_.newest](std::uint64_t token) {
         sim_.count("seen: a lock is granted");
         check_issued(tokens_, token, earlier);
+        check_exclusion(name, {lease, era, safe_end(began, ttl)});
         last_grant_ = std::max(last_grant_, began);
         sim_.after(sim_.up_to(seconds(1)), [=, this] { use_token(via, lease, token); });
       };
@@ -107,11 +133,30 @@ class coordination_check {
                });
     });
   }
+  void try_lock(Caller const& via, std::string const& lock, duration ttl) {
+    via.send(grant_lease{ttl}, [=, this, era = era_, began = sim_.now()](lease_id lease) {
+      via.send(
+          coordination::lock_calls::acquire{.lease = lease, .name = lock, .max_wait = duration{}},
+          [=, this](auto const&) { check_exclusion(lock, {lease, era, safe_end(began, ttl)}); });
+    });
+  }
+  /// As `is_held` decides.
+  static instant safe_end(instant requested, duration ttl) {
+    return requested + duration{ttl.ns - ttl.ns / 10};
+  }
+  /// Whatever a recovery has forgotten. TTLs promise that only while the clocks are right.
+  void check_exclusion(std::string const& lock, lock_holder const& next) {
+    if (next.until <= sim_.now() || sim_.outcome().counts.contains("fault: clock skew")) return;
+    if (sim_.now() < std::exchange(holders_[lock], next).until)
+      violate_("locks: '" + lock + "' has a second holder within the TTL of the first");
+  }
   void use_token(Caller const& via, lease_id lease, std::uint64_t token) {
     namespace calls = coordination::lock_calls;
     via.send(calls::check_token{{name, token}}, [=, this, successor = tokens_.newest](auto const&) {
       if (successor > token) violate_("token " + std::to_string(token) + " outlasts its successor");
-      if (sim_.one_in(2)) via.send(calls::release{lease, {name, token}}, [](auto const&) {});
+      if (sim_.one_in(2)) return;
+      if (holders_[name].lease == lease) holders_.erase(name);
+      via.send(calls::release{lease, {name, token}}, [](auto const&) {});
     });
   }
 
@@ -243,6 +288,8 @@ class coordination_check {
   std::map<std::string, std::uint64_t> offset_of_;
   std::map<std::uint64_t, std::string> body_at_;
   known_state known_;
+  std::map<std::string, lock_holder> holders_;
+  std::size_t lock_names_ = 0;
   std::size_t era_ = 0;
   std::int64_t additions_ = 0;
   std::size_t messages_ = 0;

@@ -57,6 +57,7 @@ constexpr mutant_with_symptom history_mutants[] = {
     {"era_repeats_indexes", "`context::index`"},
     {"era_repeats_indexes", "the session ID"},
     {"era_skips_hooks", "the counter"},
+    {"new_era_grants_locks", "a second holder"},
     {"loading_leader_forgets_commits", "progress"},
     {"loading_node_leads", "liveness"},
     {"partial_restore_opens", ""},

@@ -11,6 +11,7 @@
 
 #include "synod/adapters/files/sharded_backup.hpp"
 #include "synod/sim/detail/disk_testing.hpp"
+#include "tests/sim/shard/coordination_users.hpp"
 #include "tests/sim/shard/setup.hpp"
 #include "tests/sim/shard/workload.hpp"
 
@@ -49,8 +50,8 @@ class backup_check {
     setup.on_start = nullptr;
     setup.machine = describe(which);
     setup.make_state = state_factory_of(which, {}, setup.options.transactions);
-    bank_client& bank =
-        bank_.emplace(restored_.emplace(world_, std::move(setup)).start_client().calls());
+    client_ = &restored_.emplace(world_, std::move(setup)).start_client();
+    bank_client& bank = bank_.emplace(client_->calls());
     world_.pass(seconds(1));
     for (std::size_t n = world_.below(4); n != 0; --n)
       world_.after(world_.up_to(milliseconds(600)), [this] { crash_a_node(); });
@@ -61,6 +62,8 @@ class backup_check {
     world_.count("seen: a restore");
     work_.record_audit(*audit_, *tables);
   }
+  /// Of the second cluster, after `restore`.
+  coordination_users::shard_caller caller() { return {client_, &*bank_}; }
 
  private:
   static constexpr std::uint64_t year_2200 = 7'258'118'400'000'000;
@@ -98,6 +101,7 @@ class backup_check {
   std::string path_;
   std::optional<std::uint32_t> audit_;
   std::optional<shard_hosts> restored_;
+  shard_process* client_ = nullptr;
   std::optional<bank_client> bank_;
 };
 

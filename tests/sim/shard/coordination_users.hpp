@@ -42,6 +42,10 @@ class coordination_users {
     if (via.process->node) return;
     world_.one_in(4) ? transfer(*via.bank) : check_.use_any(via);
   }
+  void use_locks(shard_caller const& via) {
+    check_.challenge(via);
+    check_.hold_new_lock(via);
+  }
   /// A forced shard may also lose its part of a transaction.
   void begin_era() {
     check_.begin_era();
@@ -54,6 +58,14 @@ class coordination_users {
       world_.pass(milliseconds(200));
       return missing;
     });
+  }
+  /// In a new era, while earlier holders may remain.
+  void await_lock(shard_caller const& via) {
+    for (instant const began = world_.now();
+         !world_.is_decided() && !check_.probe_lock(via, began).empty();
+         world_.pass(milliseconds(200))) {
+      if (world_.now() > began + seconds(60)) return world_.violate("locks: the wait never ends");
+    }
   }
 
  private:

@@ -41,6 +41,7 @@ class recovery_run {
     }
     for (std::size_t left = 1 + world_.below(3); left-- != 0 && !world_.is_over();) {
       disaster_.strike(left != 0 && world_.one_in(4));
+      coordination_.begin_era();
       if (world_.one_in(2)) start_users();
       for (std::size_t const id : disaster_.living())
         start_after(world_.up_to(milliseconds(600)), id);
@@ -83,6 +84,8 @@ class recovery_run {
     world_.after(world_.up_to(milliseconds(120)), [this, &one] {
       if (!is_working_ || !one.process.is_alive()) return;
       schedule(one);
+      if (features_.has_coordination && world_.one_in(4))
+        coordination_.use_locks({&one.process, &one.bank});
       if (one.in_flight >= 3) return;
       ++one.in_flight;
       work_.issue_random(one.bank, {world_.up_to(seconds(3))},
@@ -266,6 +269,7 @@ class recovery_run {
   shard_world world_;
   shard_features features_ = detail::node_sim::draw_features<shard_features>(world_);
   bool keeps_logs_ = !features_.has_tiny_limits && !features_.has_quota && world_.one_in(2);
+  coordination_users coordination_{world_};
   shard_hosts hosts_{world_, random_setup()};
   workload work_{world_, hosts_.shards(), 3};
   cluster_oracle oracle_{world_, hosts_};

@@ -8,8 +8,9 @@
 namespace synod::test::shard_sim {
 
 inline constexpr char const* recovery_mutants[] = {
-    "recovery_takes_any_map", "recovery_takes_any_replica", "recovery_trusts_reverted_disks",
-    "recovery_ignores_missed_moves", "recovery_aborts_committed_parts"};
+    "recovery_takes_any_map",          "recovery_takes_any_replica",
+    "recovery_trusts_reverted_disks",  "recovery_ignores_missed_moves",
+    "recovery_aborts_committed_parts", "new_era_grants_locks"};
 
 detail::node_sim::run_result run_recoveries(std::uint64_t seed,
                                             detail::node_sim::trace_sink const& trace);

@@ -35,6 +35,7 @@ constexpr char const* usage =
     "Exit: 0 passed, 1 a violation or a surviving mutant, 2 usage, 3 something was not exercised\n";
 
 constexpr char const* mutants[] = {"txn_ignores_locks",
+                                   "new_era_grants_locks",
                                    "txn_query_ignores_locks",
                                    "txn_prepared_times_out",
                                    "txn_forgets_outcome_early",

@@ -60,10 +60,10 @@ class seeded_run final : private state_observer {
     world_.after(duration{2 * client_silence.ns}, [this] { redirect_stranded_clients(); });
     if (!identity_.has_damage() && identity_.destroyed.empty()) check_early_progress(plan);
     await_fencing();
-    if (settle() && program_ == program::coordinated)
+    bool const is_settled = settle();
+    if (is_settled && program_ == program::coordinated)
       coordination_.await_progress(oracle_, {&admin_process_, &admin_});
-    if (!world_.is_decided() && backup_.has_backup())
-      backup_.restore(setup_, world_.one_in(4) ? program::coordinated : program_);
+    if (!world_.is_decided() && backup_.has_backup()) restore(is_settled);
     if (!world_.is_decided()) oracle_.check_history(work_, admin_);
     if (!world_.is_decided() && identity_.has_damage())
       world_.count("seen: progress after the loss of a disk");
@@ -81,6 +81,14 @@ class seeded_run final : private state_observer {
     std::size_t in_flight = 0;
   };
 
+  /// A lock of the first cluster may still be held when the second one serves.
+  void restore(bool is_settled) {
+    bool const has_locks = is_settled && program_ == program::coordinated;
+    if (has_locks) coordination_.use_locks({&admin_process_, &admin_});
+    coordination_.begin_era();
+    backup_.restore(setup_, world_.one_in(4) ? program::coordinated : program_);
+    if (has_locks) coordination_.await_lock(backup_.caller());
+  }
   shard_hosts_setup random_setup() {
     shard_hosts_setup setup = draw_setup(world_, features_);
     setup.on_start = [this](shard_process& process, sharded_options const& options) {
