@@ -35,7 +35,10 @@ inline std::string era_report(synod::era_options const& chosen) {
           ? "the clock, in microseconds"
           : std::to_string(chosen.floor) + "; any later recovery needs a floor well above that";
   return numbers + "continue above " + floor +
-         ". Leases end after one TTL. Counters in your own data go back, unless era_began advances "
+         ". Leases end after one TTL. Coordination locks wait for the limit locks.max_ttl_ms, "
+         "unless you set locks.awaits_holders to 0. Locks of Redis and etcd clients do not wait: "
+         "keep those clients away for their longest TTL. Counters in your own data go back, unless "
+         "era_began advances "
          "them.";
 }
 
