@@ -4,6 +4,7 @@
 #include <filesystem>
 #include <memory>
 #include <string>
+#include <string_view>
 #include <utility>
 
 #include "apps/daemon/failure.hpp"
@@ -148,7 +149,7 @@ opened_log open_data_directory(node_options const& options, std::function<void()
       options, std::move(on_progress));
 }
 
-void recover(node_options const& options, synod::service_options service, event_log& out) {
+void recover(node_options const& options, synod::service_options service, event_log& out) try {
   if (std::error_code unknown; !fs::exists(options.data + "/log", unknown)) {
     throw failure{exit_data, options.data + ": contains no log"};
   }
@@ -168,6 +169,12 @@ void recover(node_options const& options, synod::service_options service, event_
     synod::apply_recovery_plan(service, options.plan_file);
     out.info("stored the plan; start the node that it names");
   }
+} catch (synod::service_error const& wrong) {
+  for (std::string const& file : {options.report_file, options.plan_file}) {
+    if (std::string_view{wrong.what()}.starts_with(file + ": "))
+      throw failure{exit_data, wrong.what()};
+  }
+  throw;
 }
 
 }  // namespace synod_daemon

@@ -154,6 +154,37 @@ class Backups(ServerTest):
                     if done.returncode == 0 or len(left.stdout.splitlines()) > 2:
                         self.assertEqual(left.stdout, complete)
 
+    def test_a_plan_recovers_a_log_on_rocksdb(self) -> None:
+        peers = f"1=127.0.0.1:{free_ports(1)[0]}"
+        options = ["--id", "1", "--peers", peers, "--store", "rocksdb", "--protocol", "zab"]
+
+        def start(*flags: object) -> Server:
+            server = Server(self.folder, [*options, *flags])
+            self.addCleanup(server.wait)
+            self.addCleanup(server.kill)
+            return server
+
+        server = start()
+        eventually(lambda: server.poll() is not None or "ready:" in server.log())
+        if "without RocksDB" in server.log() or not PROGRAM.with_name("synodctl").exists():
+            self.skipTest("built without RocksDB or synodctl")
+        eventually(server.is_writable)
+        server.call("SET", "key", "value")
+        server.terminate()
+        server.wait()
+        report, plan = self.folder / "report", self.folder / "plan"
+        self.assertEqual(start("--recover-collect", report).wait(), 0)
+        subprocess.run([PROGRAM.with_name("synodctl"), "recover", "plan", plan, report], capture_output=True, check=True)
+        wrong = start("--recover-apply", report)
+        self.assertEqual(wrong.wait(), 3)
+        self.assertIn(f"{report}: not a plan", wrong.log())
+        self.assertEqual(start("--recover-apply", plan).wait(), 0)
+        server = start()
+        server.wait_for("ready:")
+        self.assertIn("executed the recovery plan", server.log())
+        eventually(server.is_writable)
+        self.assertEqual(server.call("GET", "key"), b"value")
+
     def test_the_documented_commands(self) -> None:
         if not shutil.which("redis-cli"):
             self.skipTest("redis-cli is missing")

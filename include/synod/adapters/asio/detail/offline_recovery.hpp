@@ -58,17 +58,18 @@ inline maybe_error check_that_none_runs(std::string const& cluster, std::string 
       failure_kind::data};
 }
 
-// These throw `service_error`.
+[[noreturn]] inline void throw_file_error(std::string const& path, std::string const& why) {
+  throw service_error{path + ": " + why, failure_kind::data};
+}
 
 inline std::vector<std::byte> recovery_file_bytes(std::string const& path) {
   std::error_code wrong;
   std::uintmax_t const size = std::filesystem::file_size(path, wrong);
-  if (wrong) throw service_error{path + ": " + wrong.message()};
-  if (size > synod::detail::max_recovery_file_bytes)
-    throw service_error{path + ": larger than 256 MiB"};
+  if (wrong) throw_file_error(path, wrong.message());
+  if (size > synod::detail::max_recovery_file_bytes) throw_file_error(path, "larger than 256 MiB");
   std::vector<std::byte> bytes(static_cast<std::size_t>(size));
   std::FILE* const file = std::fopen(path.c_str(), "rbe");
-  if (file == nullptr) throw service_error{path + ": " + std::generic_category().message(errno)};
+  if (file == nullptr) throw_file_error(path, std::generic_category().message(errno));
   if (size != 0) bytes.resize(std::fread(bytes.data(), 1, bytes.size(), file));
   (void)std::fclose(file);
   return bytes;
@@ -77,7 +78,7 @@ inline std::vector<std::byte> recovery_file_bytes(std::string const& path) {
 template <class Record>
 Record read_recovery_file(std::string const& path) {
   auto record = synod::detail::from_recovery_file<Record>(recovery_file_bytes(path));
-  if (!record) throw service_error{path + ": " + record.error().what};
+  if (!record) throw_file_error(path, record.error().what);
   return *std::move(record);
 }
 
@@ -88,7 +89,7 @@ void write_recovery_file(std::string const& path, Record const& record) {
     std::vector<std::byte> const old = recovery_file_bytes(path);
     auto const title = synod::detail::file_title<Record>();
     if (!old.empty() && std::ranges::mismatch(title, old).in1 != title.end())
-      throw service_error{path + ": exists, and is another kind of file"};
+      throw_file_error(path, "exists, and is another kind of file");
   }
   std::vector<std::byte> const bytes = synod::detail::to_recovery_file(record);
   std::FILE* const file = std::fopen(path.c_str(), "wbe");
@@ -97,7 +98,7 @@ void write_recovery_file(std::string const& path, Record const& record) {
                     : errno;
   if (file != nullptr && std::fclose(file) != 0 && failure == 0) failure = errno;
   if (failure != 0)
-    throw service_error{path + ": cannot be written: " + std::generic_category().message(failure)};
+    throw_file_error(path, "cannot be written: " + std::generic_category().message(failure));
 }
 
 }  // namespace synod::inline SYNOD_ABI::adapters::detail

@@ -58,7 +58,8 @@ class recovery_gate {
         continue;
       awaited_.push_back(each);
       // `peers` lists the ID again, so an empty disk may have it.
-      if (noted_incarnation(log, each.node) == 0u) log.put_note(incarnation_note(each.node), "");
+      if (synod::detail::has_note(log, incarnation_note(each.node)))
+        log.put_note(incarnation_note(each.node), "");
     }
     has_peers_ = !awaited_.empty();
     for (peer_location const& each : probe_targets(former)) {
