@@ -446,6 +446,7 @@ set(SYNOD_HEADERS
   synod/node/detail/plain/space_exchange.hpp
   synod/node/detail/proposal_filter.hpp
   synod/node/detail/plain/replica_group.hpp
+  synod/node/detail/plain/rule_guard.hpp
   synod/node/detail/quota_pacer.hpp
   synod/node/detail/read_barrier.hpp
   synod/node/detail/request_table.hpp
@@ -698,6 +699,7 @@ set(SYNOD_HEADERS
   synod/machine/page.hpp
   synod/node/detail/adopt_founders.hpp
   synod/node/detail/plain/querying_member.hpp
+  synod/node/detail/plain/quorum_hasher.hpp
   synod/node/detail/remote_client.hpp
   synod/reflect/chunk_writer.hpp
   synod/replica/detail/commit_notices.hpp

@@ -164,6 +164,7 @@ if(TEST shard)
     txn_query_ignores_locks txn_resolve_does_not_fence txn_skips_read_validation txn_snapshot_drops_locks
     txn_unknown_is_aborted
     partial_limit_is_done shard_initial_state_is_local shard_load_keeps_sessions
+    shards_bootstrap_with_a_majority new_cluster_ignores_survivors
     shard_load_skips_hooks shard_load_wakes_nobody sharded_restore_ignores_clock
     stray_shards_keep_serving idle_shared_log_keeps_garbage proposals_ignore_space unclaimed_id_gets_replicas
     leader_trusts_lost_entries shared_log_keeps_erased_groups

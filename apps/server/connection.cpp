@@ -16,6 +16,7 @@
 #include "synod/base/chrono.hpp"
 #include "synod/base/contract.hpp"
 #include "synod/base/protocol_version.hpp"
+#include "synod/node/detail/admission.hpp"
 
 namespace synod_server {
 
@@ -238,6 +239,9 @@ void connection::fail(std::uint64_t number, synod::call_status status) {
   if (was_sent && r.what.only_reads && number < last_write_) {
     return finish(r, "UNKNOWN outcome: this read failed, and writes after it may be executed");
   }
+  std::string const why = status == call_status::timed_out ? all_.behind()->unready() : "";
+  if (why.starts_with(synod::adapters::detail::bootstrap_wait_prefix))
+    return finish(r, "TRYAGAIN not executed: " + why);
   finish(r, error_of(status, r.what));
 }
 

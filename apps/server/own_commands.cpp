@@ -91,6 +91,7 @@ std::string status_text(clients const& all) {
   add_line(text, "cluster_id", now.cluster_id);
   add_line(text, "state_verified", now.state_verified.value);
   add_line(text, "state_diverged", now.state_diverged.value);
+  if (std::string const why = behind->unready(); !why.empty()) add_line(text, "not_ready", why);
   add_line(text, "members", synod::to_text(now.members));
   for (auto const& peer : behind->nodes()) {
     if (peer.node.value == behind.id) continue;

@@ -8,6 +8,8 @@
 #include <string_view>
 #include "apps/text/escape.hpp"
 #include "apps/tool/command_line.hpp"
+#include "synod/admin.hpp"
+#include "synod/node/detail/admission.hpp"
 #include "synod/tls.hpp"
 
 namespace synodctl {
@@ -21,6 +23,15 @@ constexpr std::pair<std::string_view, std::string_view> command_line_terms[] = {
     {"disk_reserve_bytes", "--disk-reserve-mib"},
     {"memory_bytes", "--memory-mib"},
     {"max_clients", "--max-clients"}};
+
+/// A plain node accepts clients while it waits for the other initial nodes, and only says so here.
+void note_bootstrap_wait(synod::client_options options) {
+  options.call_timeout = synod::milliseconds(500);
+  options.events = {};
+  auto const now = synod::admin{options}.status();
+  if (now && now->problem.starts_with(synod::adapters::detail::bootstrap_wait_prefix))
+    session::note(now->problem);
+}
 
 }  // namespace
 
@@ -44,7 +55,7 @@ void fail(std::string const& what, synod::call_status why, int exit_code) {
     if (std::size_t const at = reason.find(of_library); at != reason.npos)
       reason.replace(at, of_library.size(), ours);
   }
-  throw failure{what + ": " + reason, why == unknown ? exit_unknown : exit_code};
+  throw failure{what + ": " + reason, why == unknown ? exit_unknown : exit_code, why == timed_out};
 }
 
 std::string named(std::string const& kind, std::string const& name) {
@@ -124,6 +135,7 @@ int session::run_action() {
     return exit_code;
   } catch (failure const& wrong) {
     note(wrong.text);
+    if (wrong.is_timeout) note_bootstrap_wait(client_options());
     return wrong.exit_code;
   } catch (tool::bad_input const& wrong) {
     note(wrong.what);

@@ -23,6 +23,7 @@ namespace co = synod::coordination;
 struct failure {
   std::string text;
   int exit_code = 1;
+  bool is_timeout = false;
 };
 inline constexpr int exit_unknown = 3;
 

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: BSL-1.0
-// Any bytes as a history claim, a cluster identity, and a history or join note: what is accepted
-// survives a round trip.
+// Any bytes as a history claim, a cluster identity, and a history, join or quorum note: what is
+// accepted survives a round trip.
 #include "synod/node/detail/plain/history_claim.hpp"
 
 #include <algorithm>
@@ -29,6 +29,9 @@ extern "C" int LLVMFuzzerTestOneInput(std::uint8_t const* data, std::size_t size
     if (node::parse_history(node::history_text(*history)) != history) std::abort();
   }
   std::string const text(data, data + size);
+  if (auto const rule = node::parse_summary(text)) {
+    if (node::parse_summary(node::summary_text(*rule)) != rule) std::abort();
+  }
   if (auto const table = node::parse_table(text)) {
     if (node::parse_table(node::table_text(*table)) != table) std::abort();
   }

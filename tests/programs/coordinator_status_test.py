@@ -76,6 +76,16 @@ class Degraded(StatusTest):
         self.assertEqual((self.metric("nodes_down"), self.metric('node_down{node="3"}')), (1, 1))
         eventually(lambda: [row["protocol"] != 0 for row in self.json("members")] == [True, True, False])
 
+    def test_a_new_cluster_says_for_whom_it_waits(self):
+        for each in 1, 2:
+            self.start(id=each, peers=(1, 2, 3))
+        waits = "bootstrap waits for node 3,"
+        eventually(lambda: waits in (self.folder / "1.log").read_text())
+        self.assertIn(waits, self.ctl("status", code=1).stdout)
+        self.assertIn(waits, self.ctl("--timeout", "1s", "store", "put", "k", "v", code=1).stderr)
+        self.start(id=3, peers=(1, 2, 3))
+        self.ctl("store", "put", "k", "v")
+
     def test_a_member_is_down(self):
         nodes = [self.start(id=each, peers=(1, 2, 3)) for each in (1, 2, 3)]
         self.check_healthy()

@@ -12,12 +12,24 @@ import subprocess
 import sys
 import unittest
 
-from server_support import HASH, ServerTest, eventually
+from server_support import HASH, Server, ServerTest, eventually, free_ports
 
 on_linux = unittest.skipUnless(sys.platform == "linux", "reads /proc")
 
 
 class Daemon(ServerTest):
+    def test_a_new_cluster_waits_for_all_nodes_unless_told_otherwise(self) -> None:
+        def start_two_of_three(*options: object) -> Server:
+            peers = "1=127.0.0.1:{},2=127.0.0.1:{},3=127.0.0.1:{}".format(*free_ports(3))
+            return [self.start(*options, node=node, peers=peers) for node in (1, 2)][0]
+
+        waiting = start_two_of_three("--request-timeout-ms", "200")
+        waiting.wait_for("bootstrap waits for node 3,")
+        self.assertIn("bootstrap waits for node 3,", waiting.call("SET", "k", "v"))
+        self.assertIn(b"not_ready:bootstrap waits", waiting.call("SYNOD", "STATUS"))
+        serving = start_two_of_three("--bootstrap", "majority", "--request-timeout-ms", "60000")
+        self.assertEqual(serving.call("EVAL", "return 7", 0), 7)
+
     def test_stray_signals_from_startup_to_shutdown(self) -> None:
         os.mkfifo(self.users)
         server = self.spawn("--users", self.users)

@@ -174,21 +174,67 @@ TEST_CASE("mesh: hearsay of a later boot does not erase a witness's mark") {
   CHECK(witness.disks[{2}].mark == 5);
 }
 
-TEST_CASE("mesh: a second bootstrap stops when it meets the first") {
+TEST_CASE("mesh: a second bootstrap stops when it meets the first",
+          "[shards_bootstrap_with_a_majority]") {
   net_rig rig;
   rig.start({1, 2, 3});
   rig.kill(3);
   bool const waits_for_all = GENERATE(false, true);
   for (std::size_t const id : {1U, 2U}) {
     rig.wipe(id);
-    if (waits_for_all) rig.hosts[id].options.bootstrap = bootstrap_policy::all;
+    if (waits_for_all) rig.hosts[id].options.bootstrap = sharded_options{}.bootstrap;
   }
   rig.start({1, 2});
   board local{rig.network(1).calls()};
   CHECK(write_to(local) == (waits_for_all ? call_status::shard_unavailable : call_status::done));
+  CHECK(rig.has_reported("bootstrap waits for node 3,") == waits_for_all);
   rig.start({3});
-  CHECK(rig.has_failed(1, "bootstrapped twice"));
-  CHECK(rig.has_failed(2, "bootstrapped twice"));
+  for (std::size_t const id : {1U, 2U})
+    CHECK(rig.has_failed(id, waits_for_all ? "another disk" : "bootstrapped twice"));
+  CHECK(!rig.has_failed(3));
+}
+
+TEST_CASE("mesh: a cluster that a majority has bootstrapped continues under the default") {
+  net_rig rig;
+  for (std::size_t const id : {1U, 2U, 3U, 4U}) {
+    rig.hosts[id].options.peers = "1=h:11,2=h:12,3=h:13,4=h:14,5=h:15";
+    rig.hosts[id].options.joins = false;
+  }
+  rig.start({1, 2, 3});
+  bool const is_of_older_release = GENERATE(false, true);
+  for (std::size_t const id : {1U, 2U, 3U, 4U}) {
+    rig.kill(id);
+    if (is_of_older_release) rig.hosts[id].disk->put_record("served", {});
+    rig.hosts[id].options.bootstrap = sharded_options{}.bootstrap;
+  }
+  rig.start({1});
+  CHECK(rig.network(1).unready() == "");
+  rig.start({2, 3, 4});
+  CHECK(write_to(rig.client({.servers = "h:24"})) == call_status::done);
+}
+
+TEST_CASE("mesh: a restart does not end the wait for an initial node") {
+  net_rig rig;
+  for (std::size_t const id : {1U, 2U}) rig.hosts[id].options.bootstrap = bootstrap_policy::all;
+  rig.start({1, 2});
+  rig.hosts[2].options.bootstrap = bootstrap_policy::never;
+  rig.start({1, 2});
+  for (std::size_t const id : {1U, 2U})
+    CHECK(rig.network(id).unready().starts_with("bootstrap waits for node 3,"));
+}
+
+TEST_CASE("mesh: a member that a new cluster omits stops it, but only at first",
+          "[new_cluster_ignores_survivors]") {
+  net_rig rig{1};
+  rig.start({1, 2, 3});
+  for (std::size_t const id : {2U, 3U}) rig.kill(id);
+  rig.wipe(1);
+  rig.hosts[1].options.peers = "1=h:11";
+  rig.start({1});
+  bool const is_late = GENERATE(false, true);
+  if (is_late) rig.world.pass(adapters::detail::bootstrap_probation);
+  rig.start({3});
+  CHECK(rig.has_failed(1, "the data of an earlier cluster") == !is_late);
   CHECK(!rig.has_failed(3));
 }
 

@@ -165,8 +165,9 @@ TEST_CASE("sharded tcp: status pages") {
   tcp_bank bank;
   std::string const address = bank.options(1).status = free_address();
   bank.start(1);
-  CHECK(mentions(http_get(address, "/readyz"), "waiting for more of the initial nodes"));
+  CHECK(mentions(http_get(address, "/readyz"), "bootstrap waits for node 2, 3,"));
   bank.start(2);
+  bank.start(3);
   CHECK(eventually([&] { return mentions(http_get(address, "/readyz"), "200 OK"); }));
   CHECK(eventually([&] { return mentions(http_get(address, "/metrics"), "{shard=\"7\"}"); }));
   CHECK(eventually([&] { return mentions(bank[1].metrics_text(), "synod_map_version 1"); }));

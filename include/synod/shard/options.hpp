@@ -42,7 +42,7 @@ struct sharded_options {
   /// For each shard.
   std::uint64_t snapshot_entries = 10'000;
   std::function<void(std::string_view)> events = print_event;
-  bootstrap_policy bootstrap = bootstrap_policy::majority;
+  bootstrap_policy bootstrap = bootstrap_policy::all;
   std::string peer_listen = {};
   std::uint32_t max_clients = 10'000;
   /// For each shard of a new service, and the same on its initial nodes. `set_limit` changes it.

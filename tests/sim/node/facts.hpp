@@ -31,6 +31,7 @@ struct disk_record {
   bool forgot_join = false;
   bool joins = false;
   bool has_joined = false;
+  difference differs = difference::none;  ///< from the next start on
   bool is_reverted = false;
   bool has_lost_state = false;  ///< to a revert: entries, a term or a vote
   ballot lost_term;             ///< the latest that it had entered before a revert
@@ -62,6 +63,7 @@ struct member_run : caller {
   network::endpoint* client_port = nullptr;
   chain_machine::observer on_apply;
   std::unique_ptr<running_service> service;  ///< null once it has ended
+  difference differs = difference::none;
   bool has_failed = false;
   instant started_at;
   std::map<std::uint64_t, progress_mark> acknowledged;  ///< to it, by the peer's incarnation

@@ -76,7 +76,7 @@ class simulated_group : public group_facts {
     options.joins = joins;
     slots[id].protocol = protocol;
     slots[id].has_older_machine = has_older_machine;
-    options.bootstrap = waits_for_all ? bootstrap_policy::all : bootstrap_policy::majority;
+    if (!waits_for_all) options.bootstrap = bootstrap_policy::majority;
     if (sim.is_traced()) options.events = [this, id](std::string_view line) { trace(id, line); };
     if (varies_arguments) change_arguments(id);
     insert_empty_disk(id);
@@ -108,6 +108,7 @@ class simulated_group : public group_facts {
     copy.database.lose_power(sim);
     copy.database.is_nearly_full = false;
     copy.is_reverted = true;
+    copy.differs = difference::none;
     return copy;
   }
 
@@ -221,6 +222,9 @@ class simulated_group : public group_facts {
     node_slot const& slot = slots[disk.node];
     service_setup setup{slot.options, slot.tuning, slot.arguments, &run.on_apply, &disk.database};
     setup.has_older_machine = slot.has_older_machine;
+    run.differs = disk.differs;
+    setup.has_other_rule = run.differs == difference::quorum_rule;
+    setup.tuning.platform = run.differs == difference::platform ? "other" : "usual";
     // The limits of the sessions are part of the initial state, and vary with it.
     auto const extra = static_cast<std::uint32_t>(slot.arguments.origin % 4);
     machine::session_limits& limits = setup.tuning.limits;
@@ -265,7 +269,7 @@ class simulated_group : public group_facts {
   /// Only in the initial configuration: a later one may lack a quorum without any link ending.
   static bool is_cut_off_leader(member_run const& run) {
     service_view const view = run.service->view();
-    if (!view.role.leads ||
+    if (!view.role.leads || run.differs == difference::quorum_rule ||
         run.disk->store->live().configuration_before({max_index})->at.index != log_index{1})
       return false;
     return !has_majority(view.members, [&](std::size_t id) {

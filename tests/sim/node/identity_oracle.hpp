@@ -159,6 +159,8 @@ class identity_oracle final : public wire_tap {
   }
   void observe_message(tapped_frame const& frame) {
     disk_record const& from = *frame.from.disk;
+    if (frame.from.differs != frame.to.differs)
+      sim_.fail("admission: " + from.name() + " takes part with another rule or platform");
     if (differ(frame.stamp, frame.to.disk->history))
       facts_.violate_consensus("identity: " + frame.to.disk->name() + " hears another history");
     raft::message const sent = adapters::read_message<raft::message>(frame.body)->message;

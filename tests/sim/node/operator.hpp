@@ -26,7 +26,7 @@ class group_operator {
     for (std::size_t const id : all_nodes())
       group_.slots[id].attributes =
           draw_attributes(sim_, group_.features, id != 1 && id == last_id_);
-    group_.waits_for_all = sim_.one_in(3);
+    group_.waits_for_all = sim_.one_in(2);
     group_.switches_to_never = sim_.one_in(6);
     sim_.count(group_.waits_for_all ? "bootstrap: all" : "bootstrap: majority");
     if (group_.switches_to_never) sim_.count("bootstrap: never, after the first start");
@@ -43,6 +43,8 @@ class group_operator {
     group_.varies_arguments = sim_.one_in(2);
     group_.has_large_states = group_.varies_arguments && sim_.one_in(40);
     if (group_.varies_arguments) sim_.count("bootstrap: differing initial states");
+    if (sim_.one_in(is_on_bytes() ? 2 : 10))
+      sim_.after(sim_.up_to(healed_ - sim_.now()), [this] { misconfigure(); });
     late_ = sim_.one_in(3) ? any_node() : 0;
     if (late_ != 0) record(late_, "fault: late initial member");
     for (std::size_t const id : all_nodes()) {
@@ -176,6 +178,26 @@ class group_operator {
 
  private:
   bool is_on_disk() const { return group_.kind.machine == machine_kind::disk; }
+  bool is_on_bytes() const { return group_.kind.machine == machine_kind::bytes; }
+  /// A node runs with another quorum rule, under which node 1 needs no peer, or on another
+  /// platform. The operator corrects that before the faults end.
+  void misconfigure() {
+    std::size_t const id = sim_.one_in(2) ? 1 : any_node();
+    disk_record* const disk = group_.slots[id].disk;
+    if (disk == nullptr || group_.is_retired() || last_id_ > max_group_size) return;
+    // A bootstrap under `majority` waits for no more than the node's own rule demands.
+    bool const is_new = disk->store->live().last() <= log_index{1};
+    bool const changes_rule = is_on_bytes() && (group_.waits_for_all || !is_new);
+    auto const restart_as = [this, id, disk](difference how) {
+      if (group_.slots[id].disk != disk) return;
+      group_.stop(id, ending::killed);
+      disk->differs = how;
+      start_soon(id);
+    };
+    record(id, changes_rule ? "change: another quorum rule" : "change: another platform");
+    restart_as(changes_rule ? difference::quorum_rule : difference::platform);
+    sim_.after(sim_.up_to(healed_ - sim_.now()), [=] { restart_as(difference::none); });
+  }
   void fill_database(std::size_t id) {
     chain_database* const files = &group_.slots[id].disk->database;
     files->is_nearly_full = true;

@@ -6,6 +6,7 @@
 
 #include "synod/disk_machine.hpp"
 #include "synod/paxos/core.hpp"
+#include "synod/quorum/by_node.hpp"
 #include "synod/zab/core.hpp"
 #include "tests/sim/node/service_host.hpp"
 
@@ -21,11 +22,19 @@ using raft_core = raft::core<raft_on_any_log>;
 using paxos_core = synod::paxos::core<paxos_on_any_log>;
 using zab_core = zab::core<zab_on_any_log>;
 
-std::unique_ptr<running_service> start_on_bytes(simulated_driver& host,
-                                                service_setup const& setup) {
-  return std::make_unique<simulated_service<chain_machine, raft_core>>(
+constexpr int votes(node_id node) { return node.value == 1 ? 20 : 1; }
+struct ruled_by_node_1 : raft::with<option::storage<any_log>, option::quorum<by_votes<votes>>> {};
+
+template <class Core>
+std::unique_ptr<running_service> start_chain(simulated_driver& host, service_setup const& setup) {
+  return std::make_unique<simulated_service<chain_machine, Core>>(
       host, setup, chain_machine{setup.arguments, *setup.on_apply},
       [](chain_machine const& machine) { return machine.state(); });
+}
+std::unique_ptr<running_service> start_on_bytes(simulated_driver& host,
+                                                service_setup const& setup) {
+  return setup.has_other_rule ? start_chain<raft::core<ruled_by_node_1>>(host, setup)
+                              : start_chain<raft_core>(host, setup);
 }
 template <class Core, typed_setup (*Make)(service_setup const&)>
 std::unique_ptr<running_service> start(simulated_driver& host, service_setup const& setup) {

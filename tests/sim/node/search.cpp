@@ -15,6 +15,7 @@
 
 #include "synod/base/contract.hpp"
 #include "synod/base/mutant.hpp"
+#include "tests/sim/node/bootstrap_scripts.hpp"
 #include "tests/sim/node/database_scripts.hpp"
 #include "tests/sim/node/first_snapshot_scripts.hpp"
 #include "tests/sim/node/handover_scripts.hpp"
@@ -39,11 +40,19 @@ constexpr char const* usage =
     "    each mutant, or the named one, must be found within N seeds (default: 50000)\n"
     "Exit: 0 passed, 1 a violation or a surviving mutant, 2 usage, 3 something was not exercised\n";
 
-constexpr char const* mutants[] = {
-    "histories_mix",           "second_history_keeps_serving", "reverted_disk_votes",
-    "the_removed_ask_to_join", "forgets_disks_of_newcomers",   "old_copies_start_again",
-    "appends_when_cut_off",    "newcomers_bridge_clusters",    "empty_node_takes_any_id",
-    "calls_forget_attempts",   "session_executes_again"};
+constexpr char const* mutants[] = {"histories_mix",
+                                   "second_history_keeps_serving",
+                                   "reverted_disk_votes",
+                                   "the_removed_ask_to_join",
+                                   "forgets_disks_of_newcomers",
+                                   "old_copies_start_again",
+                                   "appends_when_cut_off",
+                                   "newcomers_bridge_clusters",
+                                   "empty_node_takes_any_id",
+                                   "calls_forget_attempts",
+                                   "session_executes_again",
+                                   "quorum_rules_mix",
+                                   "platforms_mix"};
 
 struct mutant_with_symptom {
   char const* name;
@@ -92,6 +101,8 @@ constexpr char const* script_mutants[] = {"reused_ids_lead_early",
                                           "zab_ignores_the_veto",
                                           "cluster_id_without_confirmation",
                                           "bootstrap_trusts_hearsay",
+                                          "new_cluster_ignores_survivors",
+                                          "changed_rule_waits_for_nobody",
                                           "successor_ignores_lease",
                                           "zab_awaits_the_unreachable",
                                           "hung_followers_keep_the_leader",
@@ -135,6 +146,8 @@ constexpr std::string_view must_be_exercised[] = {"bootstrap: all",
                                                   "calls: unknown",
                                                   "change: a removed ID joins again",
 
+                                                  "change: another platform",
+                                                  "change: another quorum rule",
                                                   "change: set_limit",
 
                                                   "fault: restore of the same backup",
@@ -238,14 +251,15 @@ constexpr script_set script_sets[] = {
     {test::handover_scenarios, 6},        {test::first_snapshot_scenarios, 3, 1},
     {test::lagging_disk_scenarios, 3, 4}, {test::poison_scenarios, 12, 4},
     {test::database_scenarios, 3, 4},     {test::node_scenarios, 24},
-    {test::lagging_scenarios, 6},         {test::recovery_scenarios, 36}};
+    {test::lagging_scenarios, 6},         {test::bootstrap_scenarios, 6},
+    {test::quorum_scenarios, 1},          {test::recovery_scenarios, 36}};
 
 /// Runs the script up to its first failure.
 bool fails(test::node_scenario const& script, script_set const& set) {
   for (current_seed = 0; current_seed < set.seeds; ++current_seed) {
     world scripted{current_seed, {}};
     std::uint32_t const version =
-        current_seed < set.seeds / 2 ? protocol_version : oldest_protocol_version;
+        2 * current_seed < set.seeds ? protocol_version : oldest_protocol_version;
     current_kind = &test::service_kinds[set.first_kind + current_seed % 3];
     script.run(scripted, *current_kind, version);
     if (!scripted.is_over()) continue;

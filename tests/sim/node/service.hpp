@@ -64,6 +64,9 @@ class running_service {
   virtual std::string describe() const = 0;
 };
 
+/// How a node is configured unlike the others.
+enum class difference : std::uint8_t { none, quorum_rule, platform };
+
 struct service_setup {
   service_options options;
   service_tuning tuning;
@@ -74,6 +77,7 @@ struct service_setup {
   std::string clients = {};                        ///< the address of its client port
   std::function<void(log_index)> on_session = {};  ///< that a remote client has opened
   bool has_older_machine = false;
+  bool has_other_rule = false;  ///< only for the machine on bytes
 };
 
 enum class machine_kind : std::uint8_t { bytes, typed, disk, coordination };

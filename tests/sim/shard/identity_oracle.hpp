@@ -248,6 +248,7 @@ class identity_oracle final : private detail::node_sim::wire_tap {
       on_admission(to, from, sent);
     if (to.admitted[sender] != &from) return;
     if (is_notice && is_introduction(frame.body)) learn(*to.copy, *from.copy, sent);
+    if (is_notice) check_bootstrap(to);
     if (shows_other_history(*from.copy, *to.copy, sent))
       world_.fail("identity: " + to.copy->name() + " and " + from.copy->name() +
                   " mix two histories");
@@ -256,6 +257,15 @@ class identity_oracle final : private detail::node_sim::wire_tap {
           !is_witness(to, *copy))
         copy->witnesses.push_back(&to);
     }
+  }
+  /// A removal or a recovery ends the wait too.
+  void check_bootstrap(run_facts const& run) const {
+    disk_facts const& disk = *run.copy;
+    node_network const& network = run.process->node->network();
+    if (disk.is_stray || network.initial_map() == nullptr || !leaving.empty() ||
+        initial_disks_known_to(disk) >= bootstrap_quorum() || !network.unready().empty())
+      return;
+    world_.fail("bootstrap: " + disk.name() + " serves before it knows enough initial disks");
   }
   void observe_consensus(tapped_frame const& frame) {
     disk_facts const& from = *static_cast<run_facts&>(frame.from).copy;

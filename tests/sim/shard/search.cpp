@@ -53,6 +53,7 @@ constexpr char const* mutants[] = {"txn_ignores_locks",
                                    "wiped_disk_is_admitted",
                                    "reverted_disk_votes",
                                    "stray_shards_keep_serving",
+                                   "shards_bootstrap_with_a_majority",
                                    "mesh_admits_lost_node",
                                    "shard_recovery_begins_no_era",
                                    "shared_log_discards_needed_batch"};

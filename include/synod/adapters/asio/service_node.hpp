@@ -66,6 +66,9 @@ class service_node : public call_host {
   /// This node's `service_tuning::program`.
   virtual std::string program() const { return service_tuning{}.program; }
 
+  /// Why `/readyz` fails; empty if it succeeds.
+  virtual std::string unready() const { return {}; }
+
   /// The port of `service_options::clients`, as bound; 0 without one.
   virtual std::uint16_t client_port() const { return 0; }
 

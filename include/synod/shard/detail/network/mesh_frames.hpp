@@ -4,7 +4,8 @@
 // | kind      | body                                        |
 // |-----------|---------------------------------------------|
 // | hello     | peer_hello, shard_hello, and history_hello  |
-// |           | with recovery_hello, or client_calls        |
+// |           | with recovery_hello and bootstrap_hello, or |
+// |           | client_calls                                |
 // | refusal   | peer_refusal                                |
 // | ready     | mesh_notice                                 |
 // | message   | consensus messages of any number of groups  |
@@ -90,12 +91,19 @@ struct recovery_hello {
   std::uint64_t pending_plan = 0;  ///< 0 until it is computed
 };
 
+/// Follows the `recovery_hello`, from `one_history_version` on.
+struct bootstrap_hello {
+  bool has_served = false;          ///< the sender's bootstrap is over
+  std::uint64_t receiver_disk = 0;  ///< as the sender knows it; 0: not at all
+};
+
 struct mesh_hello {
   adapters::peer_hello peer;
   shard_hello shard;
   std::optional<history_hello> history;
   adapters::client_calls calls;  ///< from a client, from `history_version` on
   std::optional<recovery_hello> recovery{};
+  bootstrap_hello bootstrap{};
 
   bool is_sharded() const { return peer.from.agrees_by == mesh_protocol; }
 };
@@ -248,7 +256,8 @@ std::vector<std::byte> mesh_bytes(Values const&... values) {
 inline std::vector<std::byte> hello_bytes(mesh_hello const& hello) {
   std::vector<std::byte> bytes = mesh_bytes(hello.peer, hello.shard);
   if (hello.history) machine::detail::append(bytes, *hello.history);
-  if (hello.history && hello.recovery) machine::detail::append(bytes, *hello.recovery);
+  if (hello.history && hello.recovery)
+    machine::detail::append(bytes, *hello.recovery, hello.bootstrap);
   if (hello.calls.empty()) return bytes;
   std::size_t const room = adapters::max_hello_bytes - adapters::peer_frame_bytes(bytes.size());
   machine::detail::append(bytes, adapters::shortened(hello.calls, room));
@@ -267,6 +276,7 @@ inline result<mesh_hello> read_mesh_hello(byte_view body) {
     return reader.error();
   if (is_client || hello.peer.protocol < schema_version || reader.at() == body.size()) return hello;
   if (!reader.get(hello.recovery.emplace())) return reader.error();
+  if (!reader.at_end() && !reader.get(hello.bootstrap)) return reader.error();
   return hello;
 }
 

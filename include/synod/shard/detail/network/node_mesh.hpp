@@ -48,6 +48,7 @@ class node_mesh final : private adapters::detail::link_protocol {
   /// Addresses in `configured` override those in the map, until the map changes them.
   void start(std::vector<map_node> const& configured, std::string client_address) {
     client_address_ = std::move(client_address);
+    if (identity_.is_new()) probation_ends_ = node_.now() + adapters::detail::bootstrap_probation;
     links_.network().start_accepting();
     for (map_node const& each : configured) add_peer(each);
     follow_map();
@@ -220,6 +221,10 @@ class node_mesh final : private adapters::detail::link_protocol {
     bool const was_accepted = link.peer == node_id{};
     if (was_accepted) link.peer = hello->peer.from.node;
     if (link.peer != hello->peer.from.node) return unexpected_frame;
+    if (SYNOD_MUTANT(new_cluster_ignores_survivors, node_.now() < probation_ends_, false)) {
+      if (auto const why = identity_.fence_if_replaced(*hello))
+        return events_.on_fatal(failure_kind::data, *why), std::nullopt;
+    }
     if (auto const wrong = identity_.check(*hello)) {
       reject(link, *wrong);
       if (auto const why = identity_.fence_if_overlooked(*hello))
@@ -303,6 +308,7 @@ class node_mesh final : private adapters::detail::link_protocol {
   std::map<node_id, std::string> mapped_addresses_;  // as in the last map
   std::string client_address_;
   std::string last_rejection_;
+  instant probation_ends_;
   adapters::detail::peer_links links_;
 };
 

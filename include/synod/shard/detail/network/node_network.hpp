@@ -151,7 +151,7 @@ class node_network final : private mesh_events, private router_links, private se
     if (is_closed_) return "stopped";
     if (may_serve()) return {};
     std::string why = recovery_.obstacle();
-    if (why.empty()) why = map() ? "waiting for more of the initial nodes" : "waiting to be added";
+    if (why.empty()) why = identity_.obstacle();
     return mesh_.last_rejection().empty() ? why : why + "; " + mesh_.last_rejection();
   }
 
@@ -241,6 +241,8 @@ class node_network final : private mesh_events, private router_links, private se
   }
 
   void announce_bootstrap() {
+    if (initial_map() != nullptr && !identity_.may_serve())
+      log_.report_recurring(identity_.obstacle());
     share_ledger();
     if (identity_.confirm(identity_.self(), identity_.bootstrap())) flush_records();
     clients_.announce_identity();

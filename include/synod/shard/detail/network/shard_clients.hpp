@@ -105,7 +105,8 @@ class shard_clients final : private adapters::detail::client_codec {
     if (identity_.recovery().is_pending())
       return mesh_refusal(
           "the node waits for the other survivors of a forced recovery; see its log");
-    if (!identity_.may_serve()) return mesh_refusal("the node is not part of a cluster yet");
+    if (!identity_.may_serve())
+      return mesh_refusal("the node is not part of a cluster yet: " + identity_.obstacle());
     return std::nullopt;
   }
   adapters::peer_refusal refusal_at_limit(std::string const& why) const override {

@@ -102,6 +102,19 @@ class node_identity {
            (is_bootstrapped_ || !map_->removed.empty() || !recovery_.history().plans.empty());
   }
 
+  /// Why this node does not serve yet.
+  std::string obstacle() const {
+    if (!map_) return "waiting to be added";
+    if (!needs_all()) return "waiting for more of the initial nodes";
+    adapters::node_list missing;
+    for (node_id const node : ledger().initial_nodes) {
+      if (!ledger().disks.contains(node)) missing.push_back({node, {}});
+    }
+    return adapters::detail::bootstrap_wait_text(missing);
+  }
+  /// Whether this start has created an initial node's directory.
+  bool is_new() const noexcept { return is_new_; }
+
   bootstrap_limits const& first_limits() const noexcept { return limits_; }
   /// Whether this node belongs to a cluster, all of whose nodes know `history_version`.
   bool is_upgraded() const noexcept { return is_upgraded_; }
@@ -166,6 +179,7 @@ class node_identity {
     if (to == node_id{}) return ours;
     ours.history = {is_upgraded_, limits_, has_bootstrapped()};
     ours.recovery = recovery_.hello();
+    ours.bootstrap = {may_serve(), ledger().disks.contains(to) ? ledger().disks.at(to).disk : 0};
     return ours;
   }
 
@@ -230,6 +244,20 @@ class node_identity {
     return stored_.fence;
   }
 
+  /// During the `bootstrap_probation`: fences this node for a survivor of an earlier cluster, and
+  /// returns why.
+  std::optional<std::string> fence_if_replaced(mesh_hello const& theirs) {
+    node_id const peer = theirs.peer.from.node;
+    auto const [has_served, known] = theirs.bootstrap;
+    if (theirs.peer.from.cluster != options_.cluster || theirs.peer.to != self_ || !has_served ||
+        known == 0 || known == storage_.disk_id() || ledger().is_initial(peer))
+      return std::nullopt;
+    fence(node_text(self_) + " has another disk than the one known for it by " + node_text(peer) +
+          ", which has the data of an earlier cluster; check `data` and `peers`, or replace the "
+          "node under a new ID");
+    return stored_.fence;
+  }
+
   /// The second step. Both sides have the same evidence, so the one at fault stops by itself.
   std::optional<peer_verdict> judge(mesh_hello const& from, disk_ledger const& theirs) const {
     node_id const peer = from.peer.from.node;
@@ -246,8 +274,11 @@ class node_identity {
     auto own = ledger().evidence(self_, peer);
     own.is_provisional = cluster_id() == 0 && !ledger().initial_nodes.empty();
     auto other = theirs.evidence(peer, self_);
-    if (options_.bootstrap == bootstrap_policy::all)
-      other.has_entries = theirs.initial_disks() == theirs.initial_nodes.size();
+    if (needs_all()) {
+      own.has_entries = may_serve();
+      other.has_entries =
+          from.bootstrap.has_served || theirs.initial_disks() == theirs.initial_nodes.size();
+    }
     auto [rejects, fences] = admit(own, other);
     // A new disk that has found a majority is part of a second history.
     if (fences && own.has_entries && ledger().is_initial(self_) &&
@@ -274,7 +305,10 @@ class node_identity {
     witnessed_.erase(from.peer.from.node);  // `judge` has checked its boots
     bool const has_changed = stored_.ledger.merge(theirs, witnessed_);
     witnessed_.insert(from.peer.from.node);
-    if (ledger().disks.size() != known_disks) return save_and_sync();
+    // Its cluster may have been bootstrapped under `majority`.
+    bool const ends_wait = from.bootstrap.has_served && needs_all() && !is_bootstrapped_;
+    is_bootstrapped_ = is_bootstrapped_ || ends_wait;
+    if (ends_wait || ledger().disks.size() != known_disks) return save_and_sync();
     if (has_changed) save();
     return true;
   }
@@ -322,6 +356,7 @@ class node_identity {
     shard_map first;
     if (auto const failed = initial_map(peers, options_.shards, options_.replicas, first))
       return service_error(std::string{"peers: "} + failed->what());
+    is_new_ = true;
     first_map_ = std::move(first);
     std::vector<std::byte> const encoded = encode_map(*first_map_);
     storage_.put_record("first-map", encoded);
@@ -356,6 +391,9 @@ class node_identity {
     wanted.machine = stored_.settings.machine;  // see `machine_agreement::open`
     lost_ = lost_nodes(storage_);
     is_upgraded_ = !storage_.record("protocol").empty();
+    // Before this record, the default was a majority.
+    auto const has_served = decode<bool>(storage_.record("served"));
+    is_bootstrapped_ = has_served ? *has_served : knows_a_majority();
     std::string const mismatch = settings_mismatch(wanted, stored_.settings);
     if (!mismatch.empty()) return service_error(mismatch + " than the directory was created with");
     if (auto const mark = decode<std::uint64_t>(storage_.record("mark"))) written_mark_ = *mark;
@@ -368,11 +406,17 @@ class node_identity {
     return into.has_value();
   }
 
+  bool needs_all() const { return options_.bootstrap != bootstrap_policy::majority && first_map_; }
+  bool knows_a_majority() const {
+    return 2 * ledger().initial_disks() > ledger().initial_nodes.size();
+  }
   bool save_and_sync() {
     save();
-    std::size_t const all = ledger().initial_nodes.size();
-    bool const needs_all = options_.bootstrap == bootstrap_policy::all && first_map_;
-    is_bootstrapped_ = ledger().initial_disks() >= (needs_all ? all : all / 2 + 1);
+    bool const knows_all = ledger().initial_disks() == ledger().initial_nodes.size();
+    if (SYNOD_MUTANT(shards_bootstrap_with_a_majority, needs_all(), false) ? knows_all
+                                                                           : knows_a_majority())
+      is_bootstrapped_ = true;
+    storage_.put_record("served", mesh_bytes(is_bootstrapped_));
     return storage_.sync().code == errc::ok;
   }
 
@@ -396,6 +440,7 @@ class node_identity {
   std::map<node_id, bootstrap_notice> confirmed_;
   std::set<node_id> witnessed_;  // admitted by this process
   std::uint64_t written_mark_ = 0;
+  bool is_new_ = false;
   bool is_bootstrapped_ = false;
   bool is_upgraded_ = false;
 };
