@@ -72,6 +72,16 @@ inline void print_counts(run_result const& outcome) {
   std::cout << "trace hash " << outcome.hash << '\n';
 }
 
+/// For a seed with two runs. The second takes place only if the first passes.
+run_result followed_by(run_result first, auto const& run_second) {
+  if (!first.violation.empty()) return first;
+  run_result const second = run_second();
+  first.violation = second.violation;
+  first.hash = mix64(first.hash + second.hash);
+  for (auto const& [what, count] : second.counts) first.counts[what] += count;
+  return first;
+}
+
 /// `show` and `search_seeds` return the exit code.
 struct simulator {
   run_result (*run)(std::uint64_t seed, trace_sink const&);

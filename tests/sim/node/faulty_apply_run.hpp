@@ -253,8 +253,11 @@ class faulty_apply_run final : script_base, reply_handler {
     for (std::size_t const id : ids_) {
       if (fault(id).variant == fault(kept).variant) continue;
       group_.slots[id].may_be_removed = true;
-      running(kept).amend_nodes({}, {id});
-      await("a removal", [&] { return !has_member(kept, id); });
+      await("a removal", [&] {
+        running(kept).amend_nodes({}, {id});  // has no effect if its list is out of date
+        sim_.run_for(milliseconds(500));
+        return !has_member(kept, id);
+      });
     }
     write(kept);
     sim_.count(outcomes[6]);

@@ -44,10 +44,35 @@ class poison_scripts : public script_base {
     group_.start(4);
     for (std::size_t const node : {1U, 2U, 3U, 4U}) write(node);
   }
+
+  /// The node fails, is repaired, and is killed as soon as it has executed the command. Its earlier
+  /// failure does not count for the rejection that follows.
+  void reject_after_a_repair() {
+    group_.features.forgets_commits = true;
+    bootstrap({1});
+    group_.has_poison = true;
+    node_sim::apply_fault& fault = group_.slots[1].disk->database.fault;
+    fault = {group_.calls().next_token(), true};
+    group_.call(1, delivery::exactly_once, false, seconds(2));
+    sim_.run_for(seconds(3));
+    auto const command = detail::failed_command_in(group_.last_failure);
+    if (!command) return sim_.fail("no node names the command");
+    fault.throws = false;
+    group_.start(1);
+    await("the command", [&] { return fault.has_executed; });
+    kill(1);
+    group_.slots[1].disk->store->run_tool([&](any_log& log) {
+      error const outcome = reject_command(log, detail::command_id_text{*command}.text);
+      if (outcome.code != errc::ok) sim_.fail(outcome.what);
+    });
+    group_.start(1);
+    write(1);
+  }
 };
 
 inline constexpr node_scenario poison_scenarios[] = {
-    {"rejection of a poison command",
-     run_script<poison_scripts, &poison_scripts::reject_and_join>}};
+    {"rejection of a poison command", run_script<poison_scripts, &poison_scripts::reject_and_join>},
+    {"rejection after a repair",
+     run_script<poison_scripts, &poison_scripts::reject_after_a_repair>}};
 
 }  // namespace synod::test

@@ -17,6 +17,7 @@
 #include "synod/base/mutant.hpp"
 #include "tests/sim/node/bootstrap_scripts.hpp"
 #include "tests/sim/node/database_scripts.hpp"
+#include "tests/sim/node/faulty_apply_run.hpp"
 #include "tests/sim/node/first_snapshot_scripts.hpp"
 #include "tests/sim/node/handover_scripts.hpp"
 #include "tests/sim/node/lagging_scripts.hpp"
@@ -41,6 +42,13 @@ constexpr char const* usage =
     "Exit: 0 passed, 1 a violation or a surviving mutant, 2 usage, 3 something was not exercised\n";
 
 constexpr char const* mutants[] = {"histories_mix",
+                                   "rejection_ignores_the_others",
+                                   "rejection_ignores_learners",
+                                   "request_counts_as_failure",
+                                   "alarm_keeps_serving",
+                                   "restart_ends_the_alarm",
+                                   "alarm_responds_to_logged_commands",
+                                   "alarm_outlives_its_members",
                                    "second_history_keeps_serving",
                                    "reverted_disk_votes",
                                    "the_removed_ask_to_join",
@@ -131,6 +139,7 @@ constexpr char const* script_mutants[] = {"reused_ids_lead_early",
                                           "restart_ends_the_transfer",
                                           "outage_ends_the_transfer",
                                           "rejections_stay_in_the_log",
+                                          "failures_outlive_a_repair",
                                           "recovery_serves_unsaved_state",
                                           "backup_outruns_the_snapshot",
                                           "newcomers_outrun_the_snapshot"};
@@ -215,6 +224,8 @@ test::seeds::coverage_goals goals() {
                       coordination_users::check::outcomes.end());
   all.outcomes.insert(all.outcomes.end(), std::begin(recovery_mistakes::outcomes),
                       std::end(recovery_mistakes::outcomes));
+  all.outcomes.insert(all.outcomes.end(), test::faulty_apply_run::outcomes.begin(),
+                      test::faulty_apply_run::outcomes.end());
   all.features.insert(all.features.end(),
                       {"feature: one node", "feature: two nodes", "feature: three nodes",
                        "feature: four nodes", "feature: five nodes", "feature: two groups"});
@@ -233,7 +244,10 @@ service_kind const* current_kind = nullptr;
 run_result run(std::uint64_t seed, trace_sink const& trace) {
   current_seed = seed;
   current_kind = &test::service_kinds[seed % test::service_kinds.size()];
-  return node_simulation{*current_kind, seed, trace}.run();
+  run_result outcome = node_simulation{*current_kind, seed, trace}.run();
+  if (seed % 7 != 6 || current_kind->machine == machine_kind::bytes) return outcome;
+  return test::seeds::followed_by(
+      outcome, [&] { return test::faulty_apply_run::run(*current_kind, seed, trace); });
 }
 void print_verdict(std::uint64_t seed, std::string const& what) {
   constexpr std::size_t prefix = std::string_view{"feature: "}.size();

@@ -13,6 +13,7 @@
 #include <vector>
 
 #include "tests/sim/seed_search.hpp"
+#include "tests/sim/shard/faulty_apply_run.hpp"
 #include "tests/sim/shard/recovery_search.hpp"
 #include "tests/sim/shard/scenarios.hpp"
 
@@ -34,7 +35,9 @@ constexpr char const* usage =
     "    100 nodes with 4096 shards lose one of four zones\n"
     "Exit: 0 passed, 1 a violation or a surviving mutant, 2 usage, 3 something was not exercised\n";
 
-constexpr char const* mutants[] = {"txn_ignores_locks",
+constexpr char const* mutants[] = {"rejection_ignores_the_others",
+                                   "alarm_keeps_serving",
+                                   "txn_ignores_locks",
                                    "new_era_grants_locks",
                                    "txn_query_ignores_locks",
                                    "txn_prepared_times_out",
@@ -123,6 +126,8 @@ test::seeds::coverage_goals goals() {
                     {"change: upgrade", "fault: interrupted backup", "fault: interrupted restore"});
   all.outcomes.insert(all.outcomes.end(), coordination_users::check::outcomes.begin(),
                       coordination_users::check::outcomes.end());
+  all.outcomes.insert(all.outcomes.end(), faulty_apply_run::outcomes.begin(),
+                      faulty_apply_run::outcomes.end());
   all.impossible = {{"feature: coordination", "change: upgrade"}};
   return all;
 }
@@ -131,7 +136,9 @@ std::uint64_t current_seed = 0;  // for the contract handler
 
 run_result run(std::uint64_t seed, trace_sink const& trace) {
   current_seed = seed;
-  return seeded_run{seed, trace}.run();
+  run_result outcome = seeded_run{seed, trace}.run();
+  if (seed % 4 != 3) return outcome;
+  return test::seeds::followed_by(outcome, [&] { return faulty_apply_run{seed, trace}.run(); });
 }
 void print_verdict(std::uint64_t seed, std::string const& what) {
   std::cout << "seed " << seed << ": " << what << '\n' << std::flush;
