@@ -66,6 +66,8 @@ class Plain(ProcessCase):
             done = self.reject(cluster.data(n), command)
             self.assertEqual(done.returncode, 0, done.stderr)
         cluster.start(self.roles)
+        if self.kind == "disk":
+            self.restart_until_rejected(cluster)
         response = client.stdout.readline().strip()
         self.assertEqual(ask(cluster.nodes[0], "pay ann 2"), "3 2")
         cluster.start(self.roles)
@@ -76,11 +78,22 @@ class Plain(ProcessCase):
         self.assertIn("is past that command", self.reject(cluster.data(0), executed).stderr)
         return response
 
+    def restart_until_rejected(self, cluster):
+        """A database that had not failed yet stops its node once more."""
+        for failures in range(1, 5):
+            self.wait_for_output(f"(?s)every member has failed at it|(has now failed.*){{{failures}}}")
+            cluster.start(self.roles)
+            if "every member has failed at it" in self.output():
+                return
+
     def test_poison_command(self):
         self.assertIn("operator has rejected", self.recover_from("pay apply 100"))
 
     def test_stored_schema_and_rejection(self):
         self.check_stored("protocol-10")
+
+    def test_stored_request_to_reject(self):
+        self.check_stored("protocol-11-payments")
 
     def test_released_schema_and_rejection(self):
         self.check_stored("32f306fa-payments")

@@ -38,6 +38,7 @@ struct scripted_environment : adapters::detail::host_environment {
   synod::instant review_at;
   std::uint64_t unreviewed_bytes = 0;
   bool is_touched = false;
+  bool has_alarm = false;
   bool has_diverged = false;
 };
 
