@@ -125,6 +125,13 @@ class Data(CoordinatorTest):
         self.start(id=2, peers=(2,))
         self.assertEqual(self.ctl("--servers", self.clients[2], "store", "get", "--raw", "k").stdout, "v")
 
+    def test_a_final_backup_seals_until_the_move_is_abandoned(self):
+        self.ctl("backup", "--final", "--partial", "saved", code=2)
+        self.ctl("backup", "--final", "saved")
+        self.assertIn("synodctl unseal", self.ctl("store", "put", "k", "v", code=1).stderr)
+        self.ctl("unseal")
+        self.ctl("store", "put", "k", "v")
+
     def test_metrics_and_page(self):
         self.hold(ODD)
         self.ctl("queues", "produce", ODD, "secret")
