@@ -22,11 +22,12 @@ def diverged_minority_stops(cluster):
 def divergence_without_a_majority_raises_an_alarm(cluster):
     for node in cluster.initial:
         node.start(suffix=node.id)
-    cluster.initial[0].write("first")
+    cluster.initial[0].insist("put", "a", "first")
     for node in cluster.initial:
         node.wait_for(lambda node=node: node.metric(cluster.divergence_metric), "an alarm")
         node.wait_for(lambda node=node: node.fetch("/readyz")[0] == 503, "/readyz to fail")
-        node.expect_unavailable()
+        for words in (("put", "a", "second"), ("get", "a")):
+            node.wait_for(lambda node=node, words=words: "diverged" in node.request(*words), f"a {words[0]} to be rejected")
 
 
 @case("Divergence that a majority shares")
