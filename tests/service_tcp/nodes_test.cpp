@@ -601,13 +601,11 @@ TEST_CASE("the node of the highest priority that runs leads", "[service][nodes]"
   CHECK(group.comes_to_lead(2));
 }
 
-TEST_CASE("roles wait until every node is known to read them", "[service][nodes][OP31]") {
+TEST_CASE("roles can be set while an initial node has never run", "[service][nodes][OP31]") {
   changing_service group;
   for (std::uint64_t const id : {1u, 2u}) group.start(id, {1, 2, 3});
   group.roles[1] = "/priority=1";
-  CHECK_THROWS_WITH(
-      group[1].change_nodes(group.list({1, 2, 3})),
-      "nodes: not all nodes are known to support learners and priorities; upgrade them first");
+  CHECK_NOTHROW(group[1].change_nodes(group.list({1, 2, 3})));
 }
 
 TEST_CASE("the second restore of a backup stops the nodes of the first", "[service][nodes][OP21]") {
