@@ -147,8 +147,10 @@ class coordination_check {
   /// Whatever a recovery has forgotten. TTLs promise that only while the clocks are right.
   void check_exclusion(std::string const& lock, lock_holder const& next) {
     if (next.until <= sim_.now() || sim_.outcome().counts.contains("fault: clock skew")) return;
-    if (sim_.now() < std::exchange(holders_[lock], next).until)
-      violate_("locks: '" + lock + "' has a second holder within the TTL of the first");
+    if (instant const until = std::exchange(holders_[lock], next).until; sim_.now() < until) {
+      violate_("locks: '" + lock + "' has a second holder at " + std::to_string(sim_.now().ns / 1'000'000) +
+               " ms, within the TTL of the first, which ends at " + std::to_string(until.ns / 1'000'000));
+    }
   }
   void use_token(Caller const& via, lease_id lease, std::uint64_t token) {
     namespace calls = coordination::lock_calls;

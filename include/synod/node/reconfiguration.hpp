@@ -333,10 +333,11 @@ class reconfiguration {
     if (SYNOD_MUTANT(joiners_answer_from_options,
                      wanted_.empty() && list_of(options_.nodes) != members_in(log_), false))
       return;
-    // A recovered node replays the lists of the lost cluster, in which the joining node may be.
+    // The nodes of a recovered cluster replay the lists of the lost one, in which the joining node
+    // may be. Only a leader knows that it is past them.
     if (leader() && synod::detail::is_recovered(log_.note(founders_note).value_or("")) &&
-        replica_.applied() <= members().at.index && find_node(wanted_, from) != nullptr &&
-        members().who.find(from) == nullptr)
+        find_node(wanted_, from) != nullptr &&
+        !(replica_.core().leadership().leads && has_begun_term()))
       return;
     node_list next = nodes();
     auto reply = reply_to_join(comes, replaces);

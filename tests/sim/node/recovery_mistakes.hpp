@@ -183,9 +183,11 @@ class recovery_mistakes final : private wire_tap {
     }
     if (lists_all) rebuild_around(keeper);
     await_service(keeper);
+    // It is ready before it has applied its log. No caller knows it, so nothing else is applied.
+    await("plan: it loses a command that a survivor has applied", [&] {
+      return is_up(keeper) && nodes_[keeper].run->service->view().state.length >= applied;
+    });
     if (sim_.is_over()) return;
-    if (nodes_[keeper].run->service->view().state.length < applied)
-      return sim_.fail("plan: it loses a command that a survivor has applied");
     if (lists_all) return restart_without_one(keeper);
     record("recovery: old nodes return");
     for (node_id const each : lost) start(static_cast<std::size_t>(each.value));
@@ -266,11 +268,17 @@ class recovery_mistakes final : private wire_tap {
       }
     }
   }
+  /// A node whose `peers` omit the recovered one may learn its address only from a leader.
   void expect_old_nodes_to_stop(std::size_t recovered) {
-    await("recovery: an old node runs beside the recovered cluster", [&] {
-      return std::ranges::none_of(ids_,
-                                  [&](std::size_t id) { return id != recovered && is_up(id); });
-    });
+    auto const could_know = [&](std::size_t id) {
+      return id != recovered && is_up(id) &&
+             (lists_address(nodes_[id].options.peers, group_.address_of(recovered)) ||
+              nodes_[id].run->service->view().role.leader);
+    };
+    for (int round = 0; round < 2; ++round, sim_.run_for(seconds(3))) {
+      await("recovery: an old node runs beside the recovered cluster",
+            [&] { return std::ranges::none_of(ids_, could_know); });
+    }
     await_service(recovered);
   }
   void await_service(std::size_t id) {
