@@ -158,7 +158,7 @@ exit_code run_node(node_options const& options, std::function<void(node_process&
   try {
     if (options.recovers()) {
       synod::service_options service = service_options_of(options);
-      if (auto const tls = open_tls(options, out))
+      if (auto tls = open_tls(options, out))
         service.tls = [tls](synod::encryption_opening const&, std::string&) { return tls; };
       recover(options, std::move(service), out);
       return exit_clean;

@@ -233,12 +233,14 @@ inline sharded_backup_info load_shards(image_transfer& to,
   auto const note_restore = [&] {
     return to.note_restore(verified.cluster_id, floor != 0 ? floor : unix_microseconds());
   };
-  if (holds_clients) backup_step(path, "recording the restore", note_restore());
+  if (holds_clients) {
+    reply<void> const noted = note_restore();  // nodes of 0.3.0 do not know it
+    if (noted.status() != call_status::not_understood)
+      backup_step(path, "recording the restore", noted);
+  }
   load_staged(to, info.missing_shards, path, floor);
-  if (!holds_clients && !note_restore())
-    throw_backup_error(path,
-                       "the service has been restored, but could not record its source; restart "
-                       "the clients of the old cluster");
+  // The restore is done. If this fails, clients of the old cluster say that they need a restart.
+  if (!holds_clients) (void)note_restore();
   return info;
 }
 
