@@ -77,6 +77,12 @@ TEST_CASE("an imported state survives early crashes, and reaches a node that joi
     node second{in, 2};
     first.start(memory_store{});
     for (int i = 0; i < 10; ++i) first.call(example::append{"a", "x"}, seconds(1));
+    first.process->calls.add({.how = delivery::entry_at_most_once,
+                              .until = first.computer.now() + seconds(60),
+                              .handler = &first},
+                             std::array{synod::machine::detail::seal_verb, std::byte{1}});
+    first.process->turn();
+    in.world.run_for(seconds(1));
     first.crash();
     any_log log{first.log};
     REQUIRE(go_on_alone(log, {1}, "h:1", 1, {.floor = 1'000'000}).code == errc::ok);

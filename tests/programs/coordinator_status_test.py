@@ -192,7 +192,7 @@ class Reports(StatusTest):
     def test_the_recipes_are_valid_command_lines(self):
         for page in "operations", "sharding-operations", "deployment":
             text = (ROOT / f"docs/{page}.md").read_text()
-            recipes = re.findall(r"`synodctl ([^`]+)`", text)
+            recipes = re.findall(r"`synodctl (?!recover\b)([^`]+)`", text)  # `recover` works on files
             self.assertTrue(recipes, page)
             for recipe in recipes:
                 with self.subTest(recipe):  # no server listens

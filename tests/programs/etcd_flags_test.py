@@ -125,7 +125,7 @@ class Flags(EtcdTest):
         node.put("key", "value")
         node.stop()
         node.spawn_with(*native, ETCD_INITIAL_CLUSTER_STATE="existing")
-        eventually(node.is_ready)
+        node.wait_for("ready:")
         self.assertEqual(node.get("key"), "value")
 
     def test_a_security_setting_is_never_ignored(self) -> None:

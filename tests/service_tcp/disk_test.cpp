@@ -5,6 +5,7 @@
 #include <filesystem>
 #include <future>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -91,7 +92,7 @@ TEST_CASE("a node on an old copy of its directory stops, and starts only as a se
   std::uint64_t const id = GENERATE(1u, 2u);
   std::uint64_t const later_starts = id;
   three_directories const three;
-  service<counter> const other{three.of(3 - id)};
+  std::optional<service<counter>> other{three.of(3 - id)};
   auto const run_and_count = [&] { return service<counter>{three.of(id)}.call(add{1}).value(); };
   run_and_count();
   service_options copy = three.of(id);
@@ -108,6 +109,8 @@ TEST_CASE("a node on an old copy of its directory stops, and starts only as a se
   }
   REQUIRE_THROWS_WITH(service<counter>{copy}, says_so);
   CHECK(run_and_count() == 2 + later_starts);  // neither the original nor the other has suffered
+  other.reset();
+  copy.peers = std::to_string(id) + "=127.0.0.1:" + std::to_string(peers::free_port());
   {
     std::string why;
     any_log log = adapters::open_data(copy.data, {copy.cluster, {id}, 1, {}}, why);

@@ -107,7 +107,7 @@ TEST_CASE("the cluster ID survives a restart, and changes with a bootstrap or a 
   REQUIRE(go_on_alone(log, {1}, "127.0.0.1:1", 77).code == errc::ok);
   three.start_alone(1);
   CHECK(three[1].call(sum{}));
-  CHECK(three[1].metrics().cluster_id == 77);
+  CHECK(three[1].metrics().cluster_id % (std::uint64_t{1} << 32) == 77);  // above: its lineage
 }
 
 TEST_CASE("two wiped nodes stop for good when the node with the data returns") {

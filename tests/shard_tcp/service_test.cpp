@@ -172,6 +172,7 @@ TEST_CASE("sharded tcp: status pages") {
   CHECK(eventually([&] { return mentions(http_get(address, "/metrics"), "{shard=\"7\"}"); }));
   CHECK(eventually([&] { return mentions(bank[1].metrics_text(), "synod_map_version 1"); }));
   bank[2].stop();
+  bank[3].stop();
   CHECK(eventually(
       [&] { return mentions(http_get(address, "/readyz"), "not connected to a majority"); }));
 }

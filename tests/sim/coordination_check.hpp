@@ -81,6 +81,8 @@ class coordination_check {
     return "leases: a key or an instance outlasts its lease";
   }
 
+  /// Of the lock, key, topic, counter and service.
+  static constexpr char const* name = "name";
   static constexpr std::array outcomes{
       "seen: a lock is granted",        "seen: a watch reports a put",
       "seen: a counter is read",        "seen: a message is acknowledged",
@@ -107,7 +109,6 @@ class coordination_check {
   };
 
   static constexpr duration longest_ttl = seconds(5);  // the `max_ttl` of the simulated locks
-  static constexpr char const* name = "name";  // of the lock, key, topic, counter and service
 
   /// `earlier` was the newest when the call began.
   void check_issued(issued_numbers& numbers, auto number, std::uint64_t earlier) {
@@ -148,8 +149,10 @@ class coordination_check {
   void check_exclusion(std::string const& lock, lock_holder const& next) {
     if (next.until <= sim_.now() || sim_.outcome().counts.contains("fault: clock skew")) return;
     if (instant const until = std::exchange(holders_[lock], next).until; sim_.now() < until) {
-      violate_("locks: '" + lock + "' has a second holder at " + std::to_string(sim_.now().ns / 1'000'000) +
-               " ms, within the TTL of the first, which ends at " + std::to_string(until.ns / 1'000'000));
+      violate_("locks: '" + lock + "' has a second holder at " +
+               std::to_string(sim_.now().ns / 1'000'000) +
+               " ms, within the TTL of the first, which ends at " +
+               std::to_string(until.ns / 1'000'000));
     }
   }
   void use_token(Caller const& via, lease_id lease, std::uint64_t token) {

@@ -58,12 +58,13 @@ class coordination_users final : private reply_handler {
 
   template <class Call>
   void send(member_run& run, Call const& call, auto const& then) {
-    handlers_.emplace_back([this, then, node = run.disk->node](std::span<std::byte const> response) {
-      auto const said = typed_machine<coordinated_chain>::decode_answer<Call>(response);
-      // The caller is paused with its node, whose clock already shows the end of the pause.
-      instant const resumes = std::max(sim_.now(), service_.group().host(node).busy_until());
-      if (said) sim_.at(resumes, [then, value = *said] { then(value); });
-    });
+    handlers_.emplace_back(
+        [this, then, node = run.disk->node](std::span<std::byte const> response) {
+          auto const said = typed_machine<coordinated_chain>::decode_answer<Call>(response);
+          // The caller is paused with its node, whose clock already shows the end of the pause.
+          instant const resumes = std::max(sim_.now(), service_.group().host(node).busy_until());
+          if (said) sim_.at(resumes, [then, value = *said] { then(value); });
+        });
     submit(run, question_of<Call, coordinated_chain> ? delivery::question : delivery::exactly_once,
            bytes_of_call<coordinated_chain>(call));
   }

@@ -23,14 +23,15 @@ class coordination_users {
     void send(Call const& call, auto const& then) const {
       using response = answer_of<coordinated_bank, Call>;
       if (!process->is_alive()) return;
-      bank->at("").submit(call, [then, &sim = process->sim()](reply<response> const& said) {
-        if (!said.done()) return;
-        if constexpr (std::is_void_v<response>) {
-          sim.after({}, [then] { then(true); });
-        } else {
-          sim.after({}, [then, value = *said] { then(value); });
-        }
-      });
+      bank->at(coordination_check<shard_caller>::name)
+          .submit(call, [then, &sim = process->sim()](reply<response> const& said) {
+            if (!said.done()) return;
+            if constexpr (std::is_void_v<response>) {
+              sim.after({}, [then] { then(true); });
+            } else {
+              sim.after({}, [then, value = *said] { then(value); });
+            }
+          });
     }
   };
   using check = coordination_check<shard_caller>;
