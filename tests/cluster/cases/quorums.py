@@ -5,7 +5,7 @@ import subprocess
 import time
 
 from harness.case import case, strike
-from harness.cluster import Cluster, check_ended
+from harness.cluster import Cluster
 from harness.outcome import Skipped, expect, say, wait_until
 
 
@@ -72,16 +72,16 @@ def quorum_flexible(context):
 
 @case(seconds=60)
 def quorum_forgotten(context):
-    """a program that counts majorities is started among nodes with a rule: it stops and says why"""
+    """a program that counts majorities is started among nodes with a rule: it is rejected, and says why"""
     with cluster_of(context, "weighted") as cluster:
         *others, wrong = cluster.nodes
-        for node in others:
-            node.start()
-        cluster.wait_ready(among=others)
+        cluster.start()
+        wrong.terminate()
         wrong.server = context.server
         wrong.start()
-        check_ended(wrong, 1, ["the leader has another quorum rule than this node"], 20)
+        wait_until(lambda: "have different quorum rules" in wrong.log_text(), 20, "the node names the cause")
         cluster.wait_ready(among=others)
+        expect(wrong.status()["leader"] == "0", "the node follows a leader with another rule")
 
 
 @case(seconds=90)
