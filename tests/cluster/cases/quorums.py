@@ -81,7 +81,7 @@ def quorum_forgotten(context):
         wrong.start()
         wait_until(lambda: "have different quorum rules" in wrong.log_text(), 20, "the node names the cause")
         cluster.wait_ready(among=others)
-        expect(wrong.status()["leader"] == "0", "the node follows a leader with another rule")
+        expect(wrong.status()["leader"] == 0, "the node follows a leader with another rule")
 
 
 @case(seconds=90)
