@@ -698,6 +698,7 @@ set(SYNOD_HEADERS
   synod/coordination/watcher.hpp
   synod/machine/page.hpp
   synod/node/detail/adopt_founders.hpp
+  synod/node/detail/plain/probation.hpp
   synod/node/detail/plain/querying_member.hpp
   synod/node/detail/plain/quorum_hasher.hpp
   synod/node/detail/remote_client.hpp

@@ -62,7 +62,7 @@ synod_mutants(NAME service MUTANTS calls_forget_attempts calls_leave_late_copies
   sessions_rest_for_ever OM13 protocol_proposed_once upgrade_forgets_learners upgrade_forgets_the_absent
   diverged_node_restarts minority_keeps_serving voter_changes_its_disk earlier_holders_count
     lagging_peers_reject_generations rejections_forget_attempts replay_hashes_every_marker
-  clients_choose_any_cluster cancelled_queries_stay held_query_blocks_its_order joins_at_stale_commit renewals_open_one_session)
+  clients_choose_any_cluster clients_prefer_a_copy cancelled_queries_stay held_query_blocks_its_order joins_at_stale_commit renewals_open_one_session)
 synod_mutants(NAME resilience MUTANTS
   all_hosts_are_ejected attempts_outlive_the_call backoff_never_resets backoff_overflows
   bucket_forgets_parts bucket_overflows copies_are_free credits_never_expire
@@ -164,7 +164,7 @@ if(TEST shard)
     txn_query_ignores_locks txn_resolve_does_not_fence txn_skips_read_validation txn_snapshot_drops_locks
     txn_unknown_is_aborted
     partial_limit_is_done shard_initial_state_is_local shard_load_keeps_sessions
-    shards_bootstrap_with_a_majority new_cluster_ignores_survivors
+    shards_bootstrap_with_a_majority new_cluster_ignores_survivors cluster_of_one_serves_at_once
     shard_load_skips_hooks shard_load_wakes_nobody sharded_restore_ignores_clock
     stray_shards_keep_serving idle_shared_log_keeps_garbage proposals_ignore_space unclaimed_id_gets_replicas
     leader_trusts_lost_entries shared_log_keeps_erased_groups

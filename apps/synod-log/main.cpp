@@ -55,6 +55,7 @@ struct wishes {
   std::string command;
   std::string lost;
   era_options next_era;
+  bool is_offline = false;
   std::uint64_t from = 0;
   std::uint64_t most = 0;
   table::format how = table::format::text;
@@ -182,7 +183,7 @@ void leave_alone(wishes const& wanted) {
   if (!wanted.lost.empty()) throw bad_input{"--lost: use `synodctl recover plan`"};
   any_log log = tool::open_plain_log(wanted.directory, owner);
   if (std::string const protocol = log.note(protocol_note).value_or("raft");
-      keeps_term_and_vote(protocol)) {
+      keeps_term_and_vote(protocol) && !wanted.is_offline) {
     if (auto const wrong = adapters::detail::check_that_none_runs(owner.cluster, protocol,
                                                                   detail::known_nodes(log)))
       throw bad_input{wanted.directory + ": " + wrong->what()};
@@ -244,6 +245,7 @@ int main(int count, char** words) {
   tool::add_format(entries, wanted.how);
   alone.add_option("ADDRESS", wanted.address, "HOST:PORT on which the node listens for peers")
       ->required();
+  alone.add_flag("--offline", wanted.is_offline, "do not check that the other nodes have stopped");
   // Hidden: a runbook for shards gets the refusal above, which names the commands to use.
   alone.add_option("--lost", wanted.lost)->group("");
   tool::add_era_flags(alone, wanted.next_era);

@@ -33,6 +33,10 @@ struct recover_arguments {
   bool is_offline = false;
 };
 
+constexpr char const* lock_wait =
+    "after the recovery, coordination locks wait for locks.max_ttl_ms, until earlier holders have "
+    "given up";
+
 template <class Record>
 bool holds(std::string const& path) {
   return synod::detail::has_format_of<Record>(plain::recovery_file_bytes(path));
@@ -71,6 +75,7 @@ void show_plan(session const& in, plain::survivor_plan const& plan) {
     session::note("the survivors are a majority: if they can start, they need no recovery");
   session::note(keeper + " continues as a new cluster, and loses any writes after its entry " +
                 std::to_string(plan.last.index) + " that only lost nodes had");
+  session::note(lock_wait);
   if (!others.empty())
     session::note(
         "the other survivors have no further acknowledged write, and will not start again. Once " +
@@ -112,6 +117,7 @@ void show_plan(session const& in, sharding::recovery_plan const& plan) {
   if (!shards[repair::emptied].empty())
     session::note(
         "the lost shards have no replica, and stay unavailable until `synodctl shards recreate`");
+  session::note(lock_wait);
   std::uint64_t const all = sharding::decode_map(plan.map).value().shards();
   in.record(
       {{"plan", std::to_string(plan.id())},
@@ -236,6 +242,9 @@ void cancel(session const& in, recover_arguments const& given) {
   if (!is_sharded(given)) {
     plain_directory opened{given.directory};
     check(given, opened.survivor.cancel());
+    session::note(
+        "if the node that continues has already served, do not start this one: it lacks those "
+        "writes, and the old nodes could form a majority again");
     return in.record({{"node", opened.owner.node.value}});
   }
   tool::sharded_directory const opened{given.directory};

@@ -83,6 +83,8 @@ std::optional<co::lock_guard> acquire(session& in, run_arguments const& given) {
   if (waits && given.conflict_exit_code && got.status() == synod::call_status::timed_out)
     got = request(wanted, false, std::min(in.timeout(), synod::seconds(2)));
   if (got) return *std::move(got);
+  if (got.status() == synod::call_status::busy || got.status() == synod::call_status::timed_out)
+    in.note_lock_wait();
   int const code = got.status() == synod::call_status::busy
                        ? given.conflict_exit_code.value_or(exit_not_acquired)
                        : exit_not_acquired;

@@ -87,7 +87,8 @@ void show_status(session& in) {
   fields.emplace_back("degraded", now.degraded);
   fields.emplace_back("problem", problem_of(now));
   in.record(fields);
-  if (!serves) in.exit_code = 1;
+  if (serves) return in.note_lock_wait();
+  in.exit_code = 1;
 }
 
 void show_members(session const& in) {

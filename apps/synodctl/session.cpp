@@ -188,6 +188,20 @@ void session::note(std::string const& line) {
   std::cerr << "synodctl: " + text::escaped(line) + "\n";
 }
 
+void session::note_lock_wait() const {
+  synod::client_options options = client_options();
+  options.call_timeout = synod::milliseconds(500);
+  options.events = {};
+  auto const limits = synod::admin{options}.limits();
+  if (!limits) return;
+  for (synod::limit_info const& each : *limits) {
+    if (each.name == "locks.awaits_holders" && each.value != 0)
+      note(
+          "after a restore or a recovery, no lock is granted for locks.max_ttl_ms, because earlier "
+          "holders may still run. If none does, run `synodctl limits set locks.awaits_holders 0`");
+  }
+}
+
 void session::confirm(std::string const& question) const {
   if (yes_ || ::isatty(STDIN_FILENO) == 0) return;
   std::cerr << text::escaped(question) << " [y/N] " << std::flush;

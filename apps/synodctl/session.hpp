@@ -72,6 +72,8 @@ class session {
   void record(std::vector<std::pair<std::string, table::cell>> const& fields) const;
   /// A line for people, on the standard error.
   static void note(std::string const& line);
+  /// Notes it if locks wait after a restore or a recovery.
+  void note_lock_wait() const;
   /// Asks if the standard input is a terminal, unless --yes was given. Throws `failure` on a no.
   void confirm(std::string const& question) const;
 

@@ -26,12 +26,15 @@ TEST_CASE("cluster choice: follows restores forward only", "[clients_mix_cluster
   CHECK(names(client.check("b:1", cluster(2, 8)), "a:1"));
   CHECK(names(client.check("b:1", cluster(2, 8, 100)), "another cluster"));
   CHECK(names(client.check("b:1", {}), "not part of"));
+  client.lose("a:1");
   CHECK(client.check("c:1", cluster(3, 7, 100)).empty());
   CHECK_FALSE(client.is_current(cluster(1, 7)));
   CHECK(client.check("c:2", cluster(3, 7)).empty());  // it has yet to catch up
+  for (char const* const stopped : {"c:1", "c:2"}) client.lose(stopped);
   CHECK(client.check("d:1", cluster(4, 7, 200)).empty());
   for (auto const& earlier : {cluster(1, 7), cluster(3, 7, 100)})
     CHECK(names(client.check("a:1", earlier), "before the restore"));
+  client.lose("d:1");
   CHECK(client.check("e:1", cluster(5, 0, 300)).empty());  // from a backup without an ID
 }
 
@@ -42,6 +45,7 @@ TEST_CASE("cluster choice: tells clusters without an ID apart by their disks") {
   CHECK_FALSE(client.check("b:1", {.disks = {{2, 22}, {3, 13}}}).empty());
   CHECK(client.check("a:3", {.id = 5, .disks = {{1, 11}, {2, 12}, {3, 13}}}).empty());
   CHECK_FALSE(client.check("b:1", {.disks = {{2, 22}, {3, 13}}}).empty());
+  for (char const* const stopped : {"a:1", "a:3"}) client.lose(stopped);
   CHECK(client.check("a:2", {.recovered = 9, .disks = {{1, 11}, {2, 12}}}).empty());
   CHECK(names(client.check("a:1", {.disks = {{1, 11}, {2, 12}}}), "before the restore"));
 }
@@ -71,12 +75,28 @@ TEST_CASE("cluster choice: a survey waits for a bootstrap beside another cluster
   CHECK(client.choose(3).empty());
 }
 
-TEST_CASE("cluster choice: a survey prefers a successor to a majority") {
+TEST_CASE("cluster choice: a survey takes a successor only once it outnumbers the old nodes",
+          "[clients_prefer_a_copy]") {
   cluster_choice client;
   for (char const* const old : {"a:1", "a:2"}) client.note(old, cluster(1, 7));
   client.note("b:1", cluster(2, 7, 100));
-  CHECK(client.choose(3).empty());
+  client.lose("a:2");
+  std::string const conflict = client.choose(4);
+  CHECK((names(conflict, "a:1") && names(conflict, "b:1")));
+  client.note("b:2", cluster(2, 7, 100));
+  CHECK(client.choose(4).empty());
   CHECK_FALSE(client.check("a:1", cluster(1, 7)).empty());
+}
+
+TEST_CASE("cluster choice: a running client stays with its cluster beside a restored copy",
+          "[clients_prefer_a_copy]") {
+  cluster_choice client;
+  for (char const* const own : {"a:1", "a:2"}) CHECK(client.check(own, cluster(1, 7)).empty());
+  client.lose("a:1");
+  CHECK(names(client.check("b:1", cluster(2, 7, 100)), "a:2"));
+  CHECK(client.is_current(cluster(1, 7)));
+  client.lose("a:2");
+  CHECK(client.check("b:1", cluster(2, 7, 100)).empty());
 }
 
 TEST_CASE("cluster choice: accepts older nodes until the upgrade is complete") {

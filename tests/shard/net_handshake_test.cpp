@@ -228,14 +228,33 @@ TEST_CASE("mesh: a member that a new cluster omits stops it, but only at first",
   net_rig rig{1};
   rig.start({1, 2, 3});
   for (std::size_t const id : {2U, 3U}) rig.kill(id);
-  rig.wipe(1);
-  rig.hosts[1].options.peers = "1=h:11";
-  rig.start({1});
+  bool const is_alone = GENERATE(false, true);
+  for (std::size_t id = 1; id <= (is_alone ? 1U : 2U); ++id) {
+    rig.wipe(id);
+    rig.hosts[id].options.peers = is_alone ? "1=h:11" : "1=h:11,2=h:12";
+    rig.start({id});
+  }
+  rig.start({1});  // a restart does not end the probation
   bool const is_late = GENERATE(false, true);
   if (is_late) rig.world.pass(adapters::detail::bootstrap_probation);
   rig.start({3});
-  CHECK(rig.has_failed(1, "the data of an earlier cluster") == !is_late);
+  CHECK(rig.has_failed(1, "the data of an earlier cluster") == (is_alone || !is_late));
   CHECK(!rig.has_failed(3));
+}
+
+TEST_CASE("mesh: the only initial node listens for an earlier cluster before it serves",
+          "[cluster_of_one_serves_at_once]") {
+  net_rig rig{1};
+  rig.hosts[1].options.peers = "1=h:11";
+  rig.hosts[1].options.bootstrap = bootstrap_policy::all;
+  for (int start = 0; start < 2; ++start) {
+    rig.start({1}, seconds(1));
+    CHECK(rig.network(1).unready() == adapters::detail::listening_text);
+  }
+  rig.world.pass(seconds(1));
+  CHECK(rig.network(1).unready().empty());
+  rig.start({1}, seconds(1));
+  CHECK(rig.network(1).unready().empty());
 }
 
 TEST_CASE(

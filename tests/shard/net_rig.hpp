@@ -63,7 +63,7 @@ class net_rig {
     CHECK(world.outcome().violation == "");
   }
 
-  void start(std::initializer_list<std::size_t> ids) {
+  void start(std::initializer_list<std::size_t> ids, duration then_pass = seconds(3)) {
     for (std::size_t const id : ids) {
       kill(id);
       host& one = hosts[id];
@@ -80,7 +80,7 @@ class net_rig {
         one.failure = failed.what();
       }
     }
-    world.pass(seconds(3));
+    world.pass(then_pass);
   }
   void kill(std::size_t id) {
     if (hosts[id].process == nullptr) return;

@@ -33,8 +33,8 @@ inline constexpr char const* old_copy_advice =
 namespace detail {
 inline constexpr char const* conflict_advice =
     "the cluster was bootstrapped twice, and this node has met the other history. Keep all "
-    "directories, choose the history that holds your data, and recover from it "
-    "(docs/data-safety.md)";
+    "directories, and choose the history that holds your data. If its majority runs, replace this "
+    "node; otherwise recover from it (docs/data-safety.md)";
 
 /// Removes a decimal number, and one space before it, from the front of `text`.
 inline bool take_decimal(std::string_view& text, std::uint64_t& number) {
@@ -94,6 +94,13 @@ inline std::string members_in(any_log const& log) {
   }
   return list_of(held);
 }
+
+namespace detail {
+inline bool is_sole_member(any_log const& log) {
+  auto const last = log.wide().configuration_before({max_index});
+  return last && last->who.members.size() == 1;
+}
+}  // namespace detail
 
 /// Whether the log holds nothing but the list that it was founded with.
 inline bool is_unused(any_log const& log) {

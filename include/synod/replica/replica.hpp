@@ -192,6 +192,13 @@ class replica {
   {
     start_query(requester::client(id).with(detail::query_mode::read_index), {}, now);
   }
+  /// For synod's nodes: starts an election without waiting for the timeout.
+  void synod_campaign(instant now) noexcept {
+    detail::no_reentry const in(busy_);
+    if (!is_running()) return;
+    step(campaign_now{}, {}, now);
+    settle(now);
+  }
   /// Changes `replica_options::follower_reads`, for example after a rolling upgrade.
   void set_follower_reads(bool is_on) noexcept { settings_.follower_reads = is_on; }
 

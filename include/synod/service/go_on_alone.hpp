@@ -49,7 +49,7 @@ inline error force_alone(any_log& log, basic_recovered_log<largest_group_size> c
   if (!floor) return floor.error();
   // First, so that an interrupted recovery cannot leave a single node without them.
   log.put_note(former_nodes_note, known_nodes(log));
-  log.put_note(awaits_peers_note, "1");
+  log.put_note(awaits_peers_note, never_served);
   if (SYNOD_MUTANT(recovery_begins_no_era, *floor != 0, false)) {
     entries.begin_era(*floor);
     note_era(log, *floor);
@@ -66,8 +66,7 @@ inline error force_alone(any_log& log, basic_recovered_log<largest_group_size> c
   for (group_member const& one : last.who.members) {
     if (one.node != self) log.put_note(incarnation_note(one.node), "0");  // no disk has that one
   }
-  log.put_note(founders_note,
-               std::to_string(self.value).append(recovered_mark) + std::to_string(entropy));
+  log.put_note(founders_note, recovered_founders(self, *floor, entropy));
   if (log.note(old_copy_note)) log.put_note(old_copy_note, "");
   if (log.note(conflict_note)) log.put_note(conflict_note, "");
   if (log.note(divergence_note)) log.put_note(divergence_note, "");

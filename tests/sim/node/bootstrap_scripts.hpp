@@ -16,13 +16,20 @@ class bootstrap_scripts : public script_base {
 
   /// The cluster has grown from one node, which still lists only itself.
   void wipe_sole_founder() {
-    bootstrap({1});
-    for (std::size_t const id : {2U, 3U}) {
-      install(id, {1, id}, true);
-      group_.start(id);
-      write(id);
-    }
+    grow_from_one_node();
     expect_stop_after_wipe({1}, 2);
+  }
+  /// The others return only after it has restarted, and has outlived its probation.
+  void wipe_sole_founder_in_an_outage() {
+    grow_from_one_node();
+    for (std::size_t const id : {2U, 3U}) kill(id);
+    wipe({1});
+    await("a leader", [&] { return leads(1); });
+    sim_.run_for(seconds(1));
+    restart(1);
+    outlive_probation({1});
+    group_.start(2);
+    await("the wiped node to stop", [&] { return group_.slots[1].disk->is_fenced_for_good; });
   }
   void wipe_and_shorten_peers() {
     bootstrap({1, 2, 3});
@@ -34,11 +41,11 @@ class bootstrap_scripts : public script_base {
   }
   void meet_abandoned_node_after_probation() {
     bootstrap({1, 2, 3});
-    for (std::size_t const id : {2U, 3U}) kill(id);
-    wipe({1});
-    hosts_[1].pause(adapters::detail::bootstrap_probation);
-    sim_.run_for(adapters::detail::bootstrap_probation);
-    group_.start(2);
+    kill(3);
+    wipe({1, 2});
+    sim_.run_for(seconds(5));
+    outlive_probation({1, 2});
+    group_.start(3);
     sim_.run_for(seconds(8));
     if (!group_.slots[1].is_up()) sim_.fail("an abandoned node stops an established cluster");
   }
@@ -71,18 +78,37 @@ class bootstrap_scripts : public script_base {
   }
 
  private:
+  void grow_from_one_node() {
+    bootstrap({1});
+    for (std::size_t const id : {2U, 3U}) {
+      install(id, {1, id}, true);
+      group_.start(id);
+      write(id);
+    }
+  }
+  void outlive_probation(std::vector<std::size_t> const& ids) {
+    for (std::size_t const id : ids) hosts_[id].pause(adapters::detail::bootstrap_probation);
+    sim_.run_for(adapters::detail::bootstrap_probation);
+    sim_.run_for(seconds(3));
+  }
   void wipe(std::vector<std::size_t> const& ids) {
     group_.has_admitted_stray = true;  // they form a second history before anybody can object
     for (std::size_t const id : ids) kill(id);
     for (std::size_t const id : ids) {
-      install(id, ids, false).disk->replaces_wiped = true;
+      node_sim::node_slot& slot = install(id, ids, false);
+      slot.disk->replaces_wiped = true;
+      slot.options.bootstrap = service_options{}.bootstrap;
       group_.start(id);
     }
   }
   void expect_stop_after_wipe(std::vector<std::size_t> const& ids, std::size_t survivor) {
     wipe(ids);
-    for (std::size_t const id : ids)
-      await("a wiped node to stop", [&] { return group_.slots[id].disk->is_fenced_for_good; });
+    for (std::size_t const id : ids) {
+      await("a wiped node to stop", [&] {
+        if (ids.size() == 1 && leads(id)) sim_.fail("a wiped node leads beside running survivors");
+        return group_.slots[id].disk->is_fenced_for_good;
+      });
+    }
     if (!group_.slots[survivor].is_up()) sim_.fail("a wiped node stops one with the data");
   }
 };
@@ -92,6 +118,8 @@ inline constexpr auto run_bootstrap = run_script<bootstrap_scripts, Script>;
 
 inline constexpr node_scenario bootstrap_scenarios[] = {
     {"wiped sole founder", run_bootstrap<&bootstrap_scripts::wipe_sole_founder>},
+    {"wiped sole founder in an outage",
+     run_bootstrap<&bootstrap_scripts::wipe_sole_founder_in_an_outage>},
     {"wiped node that lists itself", run_bootstrap<&bootstrap_scripts::wipe_and_shorten_peers>},
     {"wiped majority that omits the survivor",
      run_bootstrap<&bootstrap_scripts::wipe_majority_and_omit_survivor>},

@@ -91,6 +91,8 @@ class identity_oracle final : public wire_tap {
       return sim_.count("seen: an older program cannot read its cluster's log");
     if (kind == failure_kind::internal && facts_.slots[disk.node].has_older_machine)
       return sim_.count("seen: an older machine cannot read its cluster's log");
+    if (disk.forgot_join && why.find("serves a restored or recovered cluster") != why.npos)
+      return sim_.count("seen: fenced without --join");
     if ((kind != failure_kind::data && kind != failure_kind::option) || !may_be_fenced(disk))
       return facts_.violate_consensus("innocence: " + disk.name() + " stops: " + why);
     disk.is_fenced_for_good = kind == failure_kind::data && !disk.store->is_full;

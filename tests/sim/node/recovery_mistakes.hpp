@@ -28,6 +28,9 @@ class recovery_mistakes final : private wire_tap {
                                              "recovery: old nodes return",
                                              "recovery: beside a running majority",
                                              "recovery: behind a partition",
+                                             "recovery: under a new ID",
+                                             "recovery: an earlier restore returns",
+                                             "recovery: its first node is wiped",
                                              "seen: a plan passes over an older log"};
 
   explicit recovery_mistakes(simulated_group& group) : group_(group), sim_(group.sim) {}
@@ -36,10 +39,11 @@ class recovery_mistakes final : private wire_tap {
   void run() {
     if (!find_members() || !take_backup()) return;
     strike();
-    switch (sim_.below(6)) {
+    switch (sim_.below(7)) {
       case 0: recover_everywhere(sim_.one_in(2)); break;
       case 1: force_beside_a_majority(); break;
       case 2: force_behind_a_partition(); break;
+      case 3: restore_twice(); break;
       default: follow_the_plan();
     }
     for (std::size_t const id : ids_) stop(id);
@@ -108,11 +112,9 @@ class recovery_mistakes final : private wire_tap {
 
   void recover_everywhere(bool restores) {
     record(restores ? "recovery: a restore on every node" : "recovery: on every node");
-    // Restored nodes that list only themselves cannot know of each other.
-    bool const lists_all = restores || sim_.one_in(2);
+    bool const lists_all = sim_.one_in(2);
     for (std::size_t const id : ids_) {
-      if (!restores) force(id);
-      if (restores) restore_disk(sim_, empty_disk(id), group_.address_of(id), backup_.file);
+      restores ? restore(id, id) : force(id);
       set_peers(id, lists_all);
     }
     for (std::size_t const id : ids_) {
@@ -124,8 +126,11 @@ class recovery_mistakes final : private wire_tap {
   void force_beside_a_majority() {
     record("recovery: beside a running majority");
     std::size_t const forced = start_all_and_stop_one();
-    force(forced);
-    set_peers(forced, sim_.one_in(2));
+    recover_somehow(forced, sim_.one_in(2));
+    if (sim_.one_in(2)) {  // as after the restore of a backup of 0.3.0
+      nodes_[forced].disk->store->run_tool(
+          [](any_log& log) { (void)adapters::write_note(log, former_nodes_note, ""); });
+    }
     start(forced);
     hold(seconds(5), 1);
     if (is_up(forced)) sim_.fail("recovery: a forced node runs beside the old majority");
@@ -138,12 +143,47 @@ class recovery_mistakes final : private wire_tap {
       group_.net.between(id, forced).cut_until = group_.net.between(forced, id).cut_until =
           sim_.now() + hours(1);
     }
-    force(forced);
-    set_peers(forced, false);
+    recover_somehow(forced, false);
     start(forced);
     await_service(forced);
     group_.net.heal();
     expect_old_nodes_to_stop(forced);
+  }
+  /// The first attempt is set aside, and the others join the second.
+  void restore_twice() {
+    std::size_t const first = any();
+    std::size_t const second = first == ids_[0] ? ids_[1] : ids_[0];
+    restore(first, first);
+    start(first);
+    await_service(first);
+    stop(first);
+    node const set_aside = nodes_[first];
+    restore(second, second);
+    set_peers(second, true);
+    start(second);
+    rebuild_around(second);
+    await_all_voters();
+    std::size_t const stale = sim_.one_in(2) ? first : second;
+    record(stale == first ? "recovery: an earlier restore returns"
+                          : "recovery: its first node is wiped");
+    stop(stale);
+    if (stale == first) {
+      nodes_[stale] = set_aside;
+    } else {
+      for (std::size_t const id : ids_) stop(id);
+      empty_disk(stale, stale);
+      set_peers(stale, false);
+      nodes_[stale].options.bootstrap = service_options{}.bootstrap;
+    }
+    start(stale);
+    if (stale == second) await_service(stale);
+    for (std::size_t const id : ids_) {
+      if (!is_up(id) && id != stale) start(id);
+    }
+    await("recovery: a stale node runs beside the later cluster", [&] { return !is_up(stale); });
+    for (std::size_t const id : ids_) {
+      if (id != stale) await_service(id);
+    }
   }
   void follow_the_plan() {
     record("recovery: a plan");
@@ -216,13 +256,13 @@ class recovery_mistakes final : private wire_tap {
     for (std::size_t const id : ids_) {
       if (id == keeper) continue;
       hold(sim_.up_to(seconds(2)), 0);
-      empty_disk(id);
+      empty_disk(id, id);
       set_peers(id, true);
       nodes_[id].options.joins = true;
       start(id);
     }
   }
-  void restart_without_one(std::size_t keeper) {
+  void await_all_voters() {
     await("recovery: the others do not join", [&] {
       return std::ranges::all_of(ids_, [&](std::size_t id) {
         if (!is_up(id)) return false;
@@ -231,6 +271,9 @@ class recovery_mistakes final : private wire_tap {
       });
     });
     sim_.run_for(seconds(1));
+  }
+  void restart_without_one(std::size_t keeper) {
+    await_all_voters();
     for (std::size_t const id : ids_) stop(id);
     for (std::size_t const id : ids_) {
       if (id != (keeper == ids_[0] ? ids_[1] : ids_[0])) start(id);
@@ -244,6 +287,22 @@ class recovery_mistakes final : private wire_tap {
     std::size_t const chosen = any();
     stop(chosen);
     return chosen;
+  }
+  void recover_somehow(std::size_t id, bool lists_all) {
+    if (sim_.one_in(3)) {
+      record("recovery: under a new ID");
+      return restore(id, max_hosts + id);
+    }
+    sim_.one_in(2) ? restore(id, id) : force(id);
+    set_peers(id, lists_all);
+  }
+  /// The node lists only itself.
+  void restore(std::size_t host, std::size_t id) {
+    restore_disk(sim_, empty_disk(host, id), group_.address_of(host), backup_.file);
+    nodes_[host].disk->node = host;  // for the network
+    set_peers(host, false);
+    nodes_[host].options.id = id;
+    nodes_[host].options.peers = std::to_string(id) + "=" + group_.address_of(host);
   }
   void force(std::size_t id) {
     error const outcome =
@@ -307,11 +366,11 @@ class recovery_mistakes final : private wire_tap {
       if (auto const wrong = action(survivor)) sim_.fail(std::string{"plan: "} + wrong->what());
     });
   }
-  disk_record& empty_disk(std::size_t id) {
+  disk_record& empty_disk(std::size_t host, std::size_t id) {
     disk_record& disk = group_.disks.emplace_back();
     disk.node = id;
     disk.store = std::make_shared<file_disk>(sim_, id, milliseconds(1));
-    return *(nodes_[id].disk = &disk);
+    return *(nodes_[host].disk = &disk);
   }
   void set_peers(std::size_t id, bool lists_all) {
     service_options& options = nodes_[id].options;

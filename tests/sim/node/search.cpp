@@ -110,6 +110,13 @@ constexpr char const* script_mutants[] = {"reused_ids_lead_early",
                                           "cluster_id_without_confirmation",
                                           "bootstrap_trusts_hearsay",
                                           "new_cluster_ignores_survivors",
+                                          "restart_ends_the_probation",
+                                          "sole_founder_outlasts_survivors",
+                                          "cluster_of_one_serves_at_once",
+                                          "claims_omit_stored_disks",
+                                          "backups_have_no_addresses",
+                                          "recoveries_have_no_order",
+                                          "new_ids_hide_a_recovery",
                                           "changed_rule_waits_for_nobody",
                                           "successor_ignores_lease",
                                           "zab_awaits_the_unreachable",
@@ -266,7 +273,7 @@ constexpr script_set script_sets[] = {
     {test::lagging_disk_scenarios, 3, 4}, {test::poison_scenarios, 12, 4},
     {test::database_scenarios, 3, 4},     {test::node_scenarios, 24},
     {test::lagging_scenarios, 6},         {test::bootstrap_scenarios, 6},
-    {test::quorum_scenarios, 1},          {test::recovery_scenarios, 36}};
+    {test::quorum_scenarios, 1},          {test::recovery_scenarios, 60}};
 
 /// Runs the script up to its first failure.
 bool fails(test::node_scenario const& script, script_set const& set) {

@@ -103,7 +103,8 @@ class simulated_service final : public running_service,
       frame = source_->next_frame();
     } else {
       any_log const& log = group_.member().log();
-      source_.emplace(log, group_.member().metrics(0), setup_.tuning.program, unix_microseconds);
+      source_.emplace(log, group_.member().metrics(0), group_.member().nodes(),
+                      setup_.tuning.program, unix_microseconds);
       into = {{}, latest_state(log, view().state), log.snapshot().has_value()};
       frame = source_->first_frame();
     }

@@ -20,13 +20,24 @@
 #include "synod/node/detail/durable_marks.hpp"
 #include "synod/node/node_list.hpp"
 #include "synod/wire/peer_hello.hpp"
+#include "synod/wire/peer_options.hpp"
 
 namespace synod::inline SYNOD_ABI::adapters::detail {
 
 /// Nodes that are all empty bootstrap, even if their `peers` omit members that have the data. Those
-/// dial them. So for this long after its bootstrap, a node stops for an outsider that has served
-/// with another disk under its ID. Later, a forgotten node of an abandoned cluster cannot stop it.
+/// dial them. So a new node stops for an outsider that has served with another disk under its ID,
+/// until it has run for this long without a restart, and has other members. Later, a forgotten node
+/// of an abandoned cluster cannot stop it.
 inline constexpr duration bootstrap_probation = minutes(10);
+
+/// A new cluster of one has nobody to ask. It serves only after this time, in which every running
+/// node that has a member at its address dials it.
+inline duration listening_period(peer_options const& links) noexcept {
+  duration const pause = links.longest_pause;
+  return {pause.ns + pause.ns / 2};
+}
+inline constexpr std::string_view listening_text =
+    "first start: listening for nodes of an earlier cluster";
 
 inline constexpr std::string_view bootstrap_wait_prefix = "bootstrap waits for node ";
 

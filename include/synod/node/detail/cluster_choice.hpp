@@ -37,7 +37,10 @@ class cluster_choice {
   void note(std::string const& server, cluster_identity const& shown) {
     surveyed_[server] = shown;
     if (shown.id == 0 && shown.disks.empty()) surveyed_.erase(server);
+    note_response(server, shown);
   }
+  /// A connection to the server has failed.
+  void lose(std::string const& server) { responding_.erase(server); }
   /// Whether more than half of the `listed` servers have shown one cluster.
   bool has_majority(std::size_t listed) const {
     return std::any_of(surveyed_.begin(), surveyed_.end(),
@@ -55,7 +58,12 @@ class cluster_choice {
                          [&own = shown](auto const& each) { return !covers(own, each.second); });
         if (rival == surveyed_.end() ? !is_older || conflict.empty()
                                      : 2 * votes_for(shown) > listed) {
-          if (!has_successor(shown)) return adopt(server, shown), std::string{};
+          if (has_successor(shown)) continue;
+          std::string const source = running_predecessor(shown);
+          if (source.empty()) return adopt(server, shown), std::string{};
+          conflict = server + " serves a restored or recovered copy of the cluster at " + source +
+                     ", which still runs, and calls would reach either. Stop one side, or remove "
+                     "it from the list of servers";
         } else if (conflict.empty() && rival != surveyed_.end()) {
           conflict = server + " and " + rival->first +
                      " belong to different clusters, and calls would reach either. Remove the "
@@ -71,15 +79,20 @@ class cluster_choice {
   /// Returns why the server is rejected; otherwise nothing. The choice follows a successor.
   std::string check(std::string const& server, cluster_identity const& shown) {
     if (SYNOD_MUTANT(clients_mix_clusters, false, true)) return {};
+    note_response(server, shown);
     if (shown.is_blank())
       return chosen_ ? "it is not part of the cluster of " + chosen_at_ + " yet" : "";
     if (!chosen_ || is_upgrade(server, shown)) return adopt(server, shown), std::string{};
     switch (relation(shown, *chosen_)) {
       case kinship::same: return merge(server, shown), std::string{};
-      case kinship::successor: return adopt(server, shown), std::string{};
       case kinship::possible_successor:
         if (was_surveyed(shown)) break;  // and has lost
-        return adopt(server, shown), std::string{};
+        [[fallthrough]];
+      case kinship::successor:
+        if (!outnumbers(*chosen_, shown)) return adopt(server, shown), std::string{};
+        return "it serves a restored or recovered copy, which this client follows only once the "
+               "cluster at " +
+               chosen_at_ + " no longer responds";
       case kinship::predecessor:
         return "it belongs to the cluster before the restore or recovery of " + chosen_at_ +
                ", and lacks later writes. Stop it, or remove it from the list of servers";
@@ -129,6 +142,30 @@ class cluster_choice {
       return relation(each.second, own) == kinship::successor;
     });
   }
+  void note_response(std::string const& server, cluster_identity const& shown) {
+    shown.is_blank() ? lose(server) : void(responding_[server] = shown);
+  }
+  /// Whether `earlier` responds at as many addresses as its successor, which may then be a copy.
+  bool outnumbers(cluster_identity const& earlier, cluster_identity const& later) const {
+    int lead = 0;
+    bool responds = false;
+    for (auto const& [server, shown] : responding_) {
+      if (relation(shown, earlier) == kinship::same) {
+        ++lead;
+        responds = true;
+      } else if (relation(shown, later) == kinship::same) {
+        --lead;
+      }
+    }
+    return SYNOD_MUTANT(clients_prefer_a_copy, responds && lead >= 0, false);
+  }
+  /// A server of a predecessor that `outnumbers` this cluster; otherwise nothing.
+  std::string running_predecessor(cluster_identity const& own) const {
+    for (auto const& [server, shown] : responding_) {
+      if (relation(own, shown) == kinship::successor && outnumbers(shown, own)) return server;
+    }
+    return {};
+  }
   bool was_surveyed(cluster_identity const& own) const {
     return std::any_of(surveyed_.begin(), surveyed_.end(),
                        [&](auto const& each) { return share_origin(each.second, own); });
@@ -160,6 +197,7 @@ class cluster_choice {
   }
 
   std::map<std::string, cluster_identity> surveyed_;
+  std::map<std::string, cluster_identity> responding_;  // and not lost since
   std::optional<cluster_identity> chosen_;
   std::string chosen_at_;  // the server that showed it last
 };

@@ -24,7 +24,9 @@ inline service_error fence_error(peer_refusal const& cause, bool has_entries) {
   if (cause.why == hello_refusal::lost_state)
     return data(old_copy_advice + (" (" + to_text(cause) + ")"));
   if (cause.why == hello_refusal::another_incarnation)
-    return data(to_text(cause) + ", an empty directory, and `replaces`");
+    return data(to_text(cause) +
+                ", an empty directory, and `replaces`. If the cluster has never served, empty all "
+                "its directories instead");
   if (cause.why == hello_refusal::another_history) {
     return data(to_text(cause) + ": " +
                 (has_entries
@@ -32,10 +34,11 @@ inline service_error fence_error(peer_refusal const& cause, bool has_entries) {
                      : "this node holds no entries. Remove its directory and start it again"));
   }
   if (cause.why == hello_refusal::other_founders) {  // from the `recovery_gate`
-    return data("this node was restored or recovered, but " + printable(cause.found, 512) +
-                ". Keep one side. For that one, let this host join it with an empty directory and "
-                "`joins`; for this one, stop the other nodes, empty their directories, and start "
-                "this node again");
+    return data(
+        "this node was restored or recovered, but " + printable(cause.found, 512) +
+        ". Keep one side. For this one, stop the other nodes, start this node again, and let "
+        "them join it with empty directories and `joins`; for the other, let this host join "
+        "it in that way");
   }
   if (has_entries && synod::detail::is_recovered(cause.expected)) {
     return service_error(

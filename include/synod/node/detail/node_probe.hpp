@@ -26,6 +26,7 @@ namespace synod::inline SYNOD_ABI::adapters::detail {
 struct probe_result {
   enum class state : std::uint8_t {
     absent,   ///< no node of a cluster with this name has responded
+    unknown,  ///< something accepts connections, but gives no reason: perhaps a node with TLS
     joining,  ///< an empty node that waits for a cluster
     running,
   };
@@ -64,7 +65,7 @@ inline std::string danger_of(probe_result const& other) {
            " runs and has a leader, so its cluster has a majority, whose writes a recovery "
            "would lose";
   }
-  return who + " runs, and may have acknowledged writes that a recovery would lose";
+  return who + " runs, and unless it is empty, it may have writes that a recovery would lose";
 }
 
 class node_probe final : private link_protocol {
@@ -97,8 +98,9 @@ class node_probe final : private link_protocol {
   }
   static std::size_t place_of(node_id key) { return static_cast<std::size_t>(key.value - 1); }
 
-  void report(node_id key, peer_refusal const& why = {}) {
-    probe_result result{targets_[place_of(key)]};
+  void report(node_id key, peer_refusal const& why,
+              probe_result::state otherwise = probe_result::state::absent) {
+    probe_result result{targets_[place_of(key)], otherwise};
     using enum hello_refusal;
     if (why.why == own_id) {
       result.found = probe_result::state::joining;
@@ -134,9 +136,9 @@ class node_probe final : private link_protocol {
     return std::nullopt;
   }
   void on_handshake_failed(peer_link const& link, link_stage, std::string const&) override {
-    report(*link.dialled);
+    report(*link.dialled, {}, probe_result::state::unknown);
   }
-  void on_dial_failed(node_id key, std::string const&) override { report(key); }
+  void on_dial_failed(node_id key, std::string const&) override { report(key, {}); }
   void on_down(node_id, std::string const&) override {}
   void on_local_problem(std::string const&, bool) override {}
 

@@ -238,6 +238,7 @@ class remote_client : private link_protocol {
   void on_local_problem(std::string const& why, bool) final { report(why); }
   void on_down(node_id server, std::string const& why) final {
     if (!why.empty() && needs_server(server)) report(lost_ + name_of_server(server) + ": " + why);
+    if (!why.empty()) choice_.lose(name_of_server(server));
     states_[server].held.reset();
     states_[server].frames.clear();
     if (is_surveying_) count_in_survey(server);

@@ -4,13 +4,16 @@
 
 #include "synod/base/detail/suspend_macros.inc"
 
+#include <charconv>
 #include <cstddef>
 #include <cstdint>
 #include <span>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "synod/base/abi.hpp"
+#include "synod/base/mutant.hpp"
 #include "synod/machine/session_nodes.hpp"
 #include "synod/reflect/decode.hpp"
 #include "synod/replica/detail/logged_commands.hpp"
@@ -25,16 +28,33 @@ inline constexpr std::string_view nodes_note = "nodes";
 inline constexpr std::string_view former_nodes_note = "former nodes";
 /// Not empty: the node was recovered, and no other has come to join it yet.
 inline constexpr std::string_view awaits_peers_note = "awaits peers";
+/// The `awaits_peers_note` until the node may serve for the first time.
+inline constexpr std::string_view never_served = "1";
 /// Not empty: `synodctl recover apply` has stored a `stored_plan` that has not been executed.
 inline constexpr std::string_view pending_plan_note = "pending plan";
 /// The ID of the last plan that this node has executed, in decimal.
 inline constexpr std::string_view executed_plan_note = "executed plan";
 
-/// In the `founders_note` of a recovered cluster, between its first node and its ID.
 inline constexpr std::string_view recovered_mark = " alone, as cluster ";
 
+/// The `founders_note` of a recovered cluster. It fits a hello: an ID has at most 19 digits, and a
+/// floor 16.
+inline std::string recovered_founders(node_id first, std::uint64_t era_floor,
+                                      std::uint64_t entropy) {
+  return std::to_string(first.value).append(recovered_mark) + std::to_string(era_floor) + "." +
+         std::to_string(entropy % 1'000'000'000);
+}
+/// Orders clusters by their last restore or recovery; 0: none. Release 0.3.0 named no floor.
+inline std::uint64_t recovery_rank(std::string_view founders) noexcept {
+  std::size_t const mark = founders.find(recovered_mark);
+  if (mark == founders.npos) return 0;
+  std::uint64_t floor = 0;
+  if (std::size_t const end = founders.find('.', mark); end != founders.npos)
+    (void)std::from_chars(&founders[mark + recovered_mark.size()], &founders[end], floor);
+  return SYNOD_MUTANT(recoveries_have_no_order, floor + 1, std::uint64_t{1});
+}
 inline bool is_recovered(std::string_view founders) noexcept {
-  return founders.find(recovered_mark) != std::string_view::npos;
+  return recovery_rank(founders) != 0;
 }
 inline bool has_note(any_log const& log, std::string_view name) {
   return !log.note(name).value_or("").empty();
@@ -54,6 +74,14 @@ inline bool lists_address(std::string_view list, std::string_view address) {
   std::string const all = std::string(list) + ",";
   std::string const own = "=" + std::string(address);
   return all.find(own + ",") != all.npos || all.find(own + "/") != all.npos;
+}
+
+/// The last entry of a backup, which tells `known_nodes` the addresses of its cluster. It changes
+/// nothing in any release, because the list that it replaces cannot exist.
+inline std::vector<std::byte> framed_addresses(std::string_view list) {
+  constexpr std::string_view no_list = "-";
+  return machine::framed_command(machine::session_amend_nodes{std::as_bytes(std::span{list}),
+                                                              std::as_bytes(std::span{no_list})});
 }
 
 /// Every address that the log knows for the members. An ID may appear with several.

@@ -172,7 +172,8 @@ class backup_runner final : public backup_taker {
   bool copy(std::string const& path, backup_output& file) {
     std::optional<backup_source> source;
     on_loop(path, [&] {
-      source.emplace(node_.log(), node_.current_metrics(), node_.program(), era_bound());
+      source.emplace(node_.log(), node_.current_metrics(), node_.nodes(), node_.program(),
+                     era_bound());
     });
     file.require_space(source->estimated_bytes());
     for (auto bytes = source->first_frame(); !bytes.empty();) {

@@ -16,7 +16,9 @@
 #include "synod/base/mutant.hpp"
 #include "synod/machine/sessions.hpp"
 #include "synod/node/detail/disk_state.hpp"
+#include "synod/node/node_list.hpp"
 #include "synod/service/any_log.hpp"
+#include "synod/service/detail/recovery_notes.hpp"
 #include "synod/service/metrics.hpp"
 #include "synod/service/outstanding_calls.hpp"
 #include "synod/store/detail/backup_format.hpp"
@@ -88,23 +90,23 @@ class backup_barrier final : private reply_handler {
   bool is_final_ = false;
 };
 
-/// The frames of a backup: the log's snapshot, then the applied entries after it.
+/// The frames of a backup: the log's snapshot, the applied entries after it, and the addresses.
 class backup_source {
  public:
-  backup_source(any_log const& log, service_metrics const& now, std::string const& program,
-                std::uint64_t era_bound = 0)
-      : log_(log) {
+  backup_source(any_log const& log, service_metrics const& now, node_list const& nodes,
+                std::string const& program, std::uint64_t era_bound = 0)
+      : log_(log),
+        addresses_(synod::detail::framed_addresses(
+            SYNOD_MUTANT(backups_have_no_addresses, text_of_peers(nodes), std::string{}))) {
     if (auto const snapshot = log.snapshot()) {
       header_.base = snapshot->at;
       header_.snapshot_bytes = snapshot->bytes;
     }
     copied_ = header_.base.index;
-    header_.info = {now.cluster_id,
-                    std::max(now.applied, copied_),
-                    log.note(protocol_note).value_or(""),
-                    0,
-                    program,
-                    era_bound};
+    term_ = header_.base.ballot;
+    applied_ = std::max(now.applied, copied_);
+    header_.info = {now.cluster_id, next(applied_), log.note(protocol_note).value_or(""), 0,
+                    program,        era_bound};
     bytes_ = header_.snapshot_bytes;
     if (copied_ < now.applied && log.run_at(next(copied_)))
       bytes_ += log.bytes_of(next(copied_), now.applied);
@@ -117,7 +119,10 @@ class backup_source {
   }
   /// Empty if a newer snapshot has replaced what was still to be read: start over.
   std::span<std::byte const> next_frame() {
-    return offset_ < header_.snapshot_bytes ? snapshot_part() : entries();
+    if (offset_ < header_.snapshot_bytes) return snapshot_part();
+    if (copied_ < applied_) return entries();
+    copied_ = header_.info.index;
+    return encoder_.entries({{copied_, term_}, copied_, entry_kind::payload}, addresses_);
   }
 
  private:
@@ -136,7 +141,7 @@ class backup_source {
     auto run = log_.run_at(next(copied_));
     if (!run) return {};
     run->first.index = next(copied_);
-    run->last = std::min(run->last, header_.info.index);
+    run->last = std::min(run->last, applied_);
     std::optional<payload> framed = payload{};
     if (run->kind == entry_kind::payload) {
       run->last = log_.fits(run->first.index, run->last, step_bytes);
@@ -146,15 +151,19 @@ class backup_source {
     }
     if (!framed) return {};
     copied_ = run->last;
+    term_ = run->first.ballot;
     return encoder_.entries(*run, framed->bytes);
   }
 
   any_log const& log_;
+  std::vector<std::byte> addresses_;
   synod::detail::backup_header header_;
   synod::detail::backup_encoder encoder_;
   std::uint64_t bytes_ = 0;
   std::uint64_t offset_ = 0;  // in the snapshot
+  log_index applied_;
   log_index copied_;
+  ballot term_;  // of that entry
 };
 
 }  // namespace synod::inline SYNOD_ABI::adapters::detail

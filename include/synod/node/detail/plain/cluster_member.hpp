@@ -145,8 +145,10 @@ class cluster_member {
                   "replica_host: a text of more than 64 characters");
     table_ = std::make_unique<transport>(host_, who, chosen, options_.nodes, peers_, version_);
     transport_ = table_.get();
-    guard_.emplace(options_, opened_history_, *replica_, *table_, log_, members_,
-                   [this](peer_refusal const& why) { owner_.on_final_refusal(why); });
+    guard_.emplace(
+        options_, opened_history_, *replica_, *table_, log_, members_,
+        [this](peer_refusal const& why) { owner_.on_final_refusal(why); },
+        [this] { replica_->synod_campaign(now()), owner_.happened(); });
     if (auto const failed = transport_->listen(listen_address())) return failed->what();
     if (!guard_->takes_part()) reports_.info(guard_->unready());
     if constexpr (reconfigurable<Core>) {
@@ -291,6 +293,7 @@ class cluster_member {
   bool has_leader() const noexcept {
     return replica_ && replica_->core().leadership().leader.has_value();
   }
+  bool takes_part() const noexcept { return guard_ && guard_->takes_part(); }
   /// Whether it asks to lead; from `start` to `end`.
   bool campaigns() const noexcept {
     if constexpr (requires { replica_->core().campaigns(); }) return replica_->core().campaigns();
@@ -383,7 +386,6 @@ class cluster_member {
   std::optional<running>& replica_ = group_.slot();
 
  private:
-  /// This node, and where it listens.
   peer_location const& own_location() const noexcept {
     return *find_node(options_.nodes, options_.self);
   }
@@ -466,7 +468,6 @@ class cluster_member {
                                    {state.commit, state.term}, at, options_.election_timeout));
       }
       guard_->announce_members();
-      if (is_in_force && !std::exchange(has_table_, true)) transport_->disconnect_older_peers();
       if (is_in_force) return &members_.table();
     }
     return nullptr;
@@ -490,7 +491,6 @@ class cluster_member {
   protocol_agreement agreement_{options_.self, seconds(1)};
   history_watch<Machine> history_;
   std::uint32_t version_ = protocol_version;  // the newest that this node offers
-  bool has_table_ = false;                    // the log has entries that older programs ignore
   bool is_restart_ = false;                   // its state check does not wait
   bool may_be_cut_off_ = false;  // a connection has ended, and no command was accepted since
 };

@@ -30,9 +30,11 @@
 #include "synod/node/detail/plain/history_claim.hpp"
 #include "synod/node/detail/plain/join_barrier.hpp"
 #include "synod/node/detail/plain/member_registry.hpp"
+#include "synod/node/detail/plain/probation.hpp"
 #include "synod/node/detail/plain/quorum_hasher.hpp"
 #include "synod/node/detail/plain/recovery_gate.hpp"
 #include "synod/node/replica_host_options.hpp"
+#include "synod/service/era_options.hpp"
 
 namespace synod::inline SYNOD_ABI::adapters::detail {
 
@@ -40,10 +42,11 @@ namespace synod::inline SYNOD_ABI::adapters::detail {
 template <class Replica, class Table>
 class history_guard {
  public:
-  /// Construct it right after recovery. `on_fenced` is called at most once.
+  /// Construct it right after recovery. `on_fenced` is called at most once, and so is `on_open`,
+  /// when the `recovery_gate` opens.
   history_guard(replica_host_options const& options, cluster_history history, Replica& node,
                 Table& table, any_log& log, member_registry& members,
-                std::function<void(peer_refusal const&)> on_fenced)
+                std::function<void(peer_refusal const&)> on_fenced, std::function<void()> on_open)
       : options_(options),
         history_(std::move(history)),
         replica_(node),
@@ -52,13 +55,12 @@ class history_guard {
         members_(members),
         on_fenced_(std::move(on_fenced)),
         recovered_(position()),
-        gate_(table.host(), table.options(), options, log, node.machine().nodes(),
-              [this](peer_refusal const& why) { fence(why, ""); }),
+        gate_(
+            table.host(), table.options(), options, log, node.machine().nodes(),
+            [this](peer_refusal const& why) { fence(why, ""); }, std::move(on_open)),
         rule_(hasher_of(std::type_identity<typename Replica::core_type>{}), options.self, log),
-        missing_(missing_members()) {
-    if (is_unused(log) && history_.disk_of(options.self))
-      probation_ends_ = table.host().now() + bootstrap_probation;
-  }
+        missing_(missing_members()),
+        probation_(log, history_.disk_of(options.self).has_value(), table.host().now()) {}
 
   void stop() { gate_.stop(); }
   std::uint64_t cluster_id() const noexcept { return history_.cluster_id; }
@@ -99,6 +101,8 @@ class history_guard {
 
   std::vector<std::byte> claim_for(node_id peer) const {
     history_claim claim{history_, !is_unused(log_), marks_.of(peer), {}, {}, members_.generation()};
+    if (claim.receiver.incarnation == 0 && SYNOD_MUTANT(claims_omit_stored_disks, true, false))
+      claim.receiver.incarnation = noted_incarnation(log_, peer).value_or(0);
     claim.rule = rule_.summary();
     claim.platform = options_.platform;
     return encode_claim(claim);
@@ -117,20 +121,29 @@ class history_guard {
       return std::nullopt;
     return refused_for(hello_refusal::another_platform, claim->platform, options_.platform);
   }
-  /// This node has rejected a hello. See `bootstrap_probation`.
+  /// This node has rejected a hello. A sender with data may be the only sign of an earlier cluster.
   void rejects(peer_hello const& hello, std::span<std::byte const> extension, hello_refusal why) {
-    if (SYNOD_MUTANT(new_cluster_ignores_survivors, table_.host().now() >= probation_ends_, true) ||
-        hello.to != options_.self || hello.from.cluster != options_.cluster ||
-        find_node(options_.nodes, hello.from.node) != nullptr)
-      return;
     auto const claim = decode_claim(extension);
-    if (!claim || !claim->has_entries) return;
-    bool const is_other = why == hello_refusal::other_members ||
-                          why == hello_refusal::other_founders ||
-                          conflict_between(history_, claim->history);
+    if (hello.from.cluster != options_.cluster || !claim || !claim->has_entries) return;
+    if (why != hello_refusal::other_members && why != hello_refusal::other_founders &&
+        !conflict_between(history_, claim->history))
+      return;
+    gate_.dialed_by(hello);
     auto const known = claim->history.disk_of(options_.self).value_or(claim->receiver.incarnation);
-    if (is_other && known != 0 && known != log_.incarnation())
+    if (is_fenced_ || hello.to != options_.self || known == 0 || known == log_.incarnation())
+      return;
+    if (probation_.holds() && find_node(options_.nodes, hello.from.node) == nullptr) {
       abandon_history(refused_for(hello_refusal::another_incarnation, log_.incarnation(), known));
+    } else if (is_sole_member(log_) && is_later_recovery(log_, hello.from.founders)) {
+      fence({hello_refusal::other_members, {}, hello.from.founders}, "");
+    }
+  }
+  /// Whether this is a recovery of the cluster whose node has sent this claim.
+  bool succeeds(std::span<std::byte const> extension) const {
+    auto const claim = decode_claim(extension);
+    std::uint64_t const lineage = synod::detail::lineage_of(cluster_id());
+    return SYNOD_MUTANT(new_ids_hide_a_recovery, lineage != 0, false) && claim &&
+           synod::detail::lineage_of(claim->history.cluster_id) == lineage;
   }
 
   /// A peer has rejected this node. `dialed` is 0 if that peer has begun the handshake.
@@ -151,8 +164,8 @@ class history_guard {
       if (yields()) abandon_history(answer);
     } else if (answer.why == hello_refusal::other_members) {
       // A node with entries may start again: the peer's list may be the wrong one.
-      bool const is_replaced =
-          SYNOD_MUTANT(old_nodes_ignore_a_recovery, shows_recovery(log_, dialed, answer), false);
+      bool const is_replaced = SYNOD_MUTANT(old_nodes_ignore_a_recovery,
+                                            shows_recovery(log_, options_, dialed, answer), false);
       if (is_new || is_replaced || yields()) fence(answer, is_new ? second_cluster_note : "");
     }
   }
@@ -414,6 +427,7 @@ class history_guard {
   void share_marks(instant now) {
     shares_next_ = now + options_.heartbeat;
     rule_.follow_log();
+    probation_.update(now);
     collect_marks();
     if (shared_.version() == sent_version_) return;
     bool reached_all = true;
@@ -459,8 +473,8 @@ class history_guard {
   std::set<node_id> unsent_;  // their queues were full
   instant proposes_next_;
   rule_guard rule_;
-  node_list missing_;       // see `missing_members`; empty for good once the bootstrap is over
-  instant probation_ends_;  // if this process has bootstrapped
+  node_list missing_;  // see `missing_members`; empty for good once the bootstrap is over
+  probation probation_;
   bool is_fenced_ = false;
 };
 

@@ -4,7 +4,6 @@
 
 #include "synod/base/detail/suspend_macros.inc"
 
-#include <algorithm>
 #include <cstdint>
 #include <optional>
 #include <span>
@@ -27,9 +26,7 @@ struct member_peers {
 
   bool has_leader() const noexcept { return member.has_leader(); }
   /// Older programs are rejected.
-  std::uint32_t protocol() const noexcept {
-    return std::max(member.protocol(), member.has_table_ ? history_version : 0);
-  }
+  std::uint32_t protocol() const noexcept { return member.protocol(); }
   bool has_entries() const { return !is_unused(member.log_); }
 
   void on_message(node_id from, auto const& message, payload entries) noexcept {
@@ -79,6 +76,9 @@ struct member_peers {
                                             std::vector<disk_sighting> seen,
                                             std::span<std::byte const> extension) {
     return member.guard_->inspect(hello, std::move(seen), extension);
+  }
+  bool succeeds(std::span<std::byte const> extension) const {
+    return member.guard_->succeeds(extension);
   }
   void on_rejected_hello(peer_hello const& hello, std::span<std::byte const> extension,
                          hello_refusal why) {

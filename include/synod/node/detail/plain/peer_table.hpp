@@ -113,14 +113,6 @@ class peer_table final : private link_protocol {
     links_.fail(*link, to_text(why));
   }
 
-  /// Those below the handler's `protocol`.
-  void disconnect_older_peers() {
-    for (node_id const node : connected_peers()) {
-      if (is_connected(node) && protocol_of(node) < handler_.protocol())
-        disconnect(node, another_protocol(hello_of(node)));
-    }
-  }
-
   // --- open links ---
 
   peer_table& sender() noexcept { return *this; }
@@ -226,17 +218,18 @@ class peer_table final : private link_protocol {
     unmet_alarm_.set(host_.now() + report_once::quiet);
     if (!std::exchange(had_shortage_, false)) handler_.on_unmet(unmet);
   }
-  /// A peer that should dial this node again may have been recovered as another cluster.
+  /// A peer that should dial this node again may have been wiped, or recovered as another cluster.
+  /// It must hear from this one within its `listening_period`.
   void greet_absent() {
     for (auto const& [node, each] : peers_) {
       if (!each.last_met || each.is_guest || self_.node < node || is_connected(node)) continue;
       if (links_.address_of(node) != own_address_) links_.dial_if_due(node);
-      absent_alarm_.set(host_.now() + links_.options().unmet_after);
+      absent_alarm_.set(host_.now() + duration{duration{links_.options().longest_pause}.ns / 4});
     }
   }
   void expect_absence() {
     if (SYNOD_MUTANT(absent_peers_are_not_greeted, extends_hello && !follows_log_, false))
-      absent_alarm_.set(host_.now() + links_.options().unmet_after);
+      absent_alarm_.set(host_.now() + links_.options().longest_pause);
   }
   void close_reconnecting() {
     for (node_id const node : std::exchange(reconnecting_, {})) {
@@ -345,8 +338,10 @@ class peer_table final : private link_protocol {
       known.emplace().is_guest = met == nullptr || may_dial_us(*met);
     std::optional<peer_refusal> refused = adapters::judge(hello, self_, link.dialled, known);
     if constexpr (requires { handler_.has_leader(); }) {
+      bool is_meant = hello.to == self_.node;
+      if constexpr (extends_hello) is_meant = is_meant || handler_.succeeds(link.hello_extension);
       if (refused && refused->why == hello_refusal::other_members &&
-          (!handler_.has_leader() || hello.to != self_.node))
+          (!handler_.has_leader() || !is_meant))
         refused->why = hello_refusal::other_founders;
     }
     if (refused && refused->why != hello_refusal::wrong_direction) return refused;

@@ -76,12 +76,14 @@ class querying_member final : public Member {
     auto const adapted = for_any_leader(question);
     if (can_read(id)) local()->query_until_cancelled(id, question, this->now(), flow);
   }
-  /// Linearizable while an older leader may have responded without an index.
+  /// Linearizable while an older leader may have responded without an index, and while this node
+  /// may have another history than its cluster.
   void query_stale(ticket id, std::span<std::byte const> question, log_index min_index,
                    flow_id flow = {}) noexcept {
     if (!can_read(id)) return;
     using history = typename std::remove_cvref_t<decltype(local()->machine())>::history_access;
-    if (!history::is_in_force(local()->machine())) return query(id, question, flow);
+    if (!history::is_in_force(local()->machine()) || !this->takes_part())
+      return query(id, question, flow);
     local()->query_stale(id, question, min_index, this->now(), flow);
   }
   /// For clients that cannot cancel.

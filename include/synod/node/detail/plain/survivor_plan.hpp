@@ -174,6 +174,11 @@ class survivor_planner {
   }
   maybe_error check_members(survivor_plan const& plan) const {
     node_list const addresses = probe_targets(plan.addresses);
+    for (node_id const each : plan.lost) {
+      auto const is_member = [&](auto const& one) { return one.second->members.contains(each); };
+      if (find_node(addresses, each) == nullptr && std::ranges::none_of(reports_, is_member))
+        return service_error{"--lost names " + name(each) + ", which no survivor knows"};
+    }
     for (node_id const each : keeper_->members) {
       if (reports_.contains(each) || plan.lost.contains(each)) continue;
       peer_location const* const known = find_node(addresses, each);

@@ -24,6 +24,8 @@ class mesh_events {
  public:
   /// A peer of this cluster has sent an encoded map, which may be empty.
   virtual std::optional<error> on_encoded_map(byte_view) = 0;
+  /// The only initial node may serve.
+  virtual void on_listened() = 0;
   virtual void on_up(node_id, std::string const& client_address) = 0;
   virtual void on_down(node_id) = 0;
   virtual std::optional<error> on_frame(node_id from, adapters::frame_kind, byte_view) = 0;
@@ -48,7 +50,9 @@ class node_mesh final : private adapters::detail::link_protocol {
   /// Addresses in `configured` override those in the map, until the map changes them.
   void start(std::vector<map_node> const& configured, std::string client_address) {
     client_address_ = std::move(client_address);
-    if (identity_.is_new()) probation_ends_ = node_.now() + adapters::detail::bootstrap_probation;
+    probation_ends_ = node_.now() + adapters::detail::bootstrap_probation;
+    if (identity_.is_listening())
+      listening_ends_.set(node_.now() + adapters::detail::listening_period(links_.options()));
     links_.network().start_accepting();
     for (map_node const& each : configured) add_peer(each);
     follow_map();
@@ -68,7 +72,13 @@ class node_mesh final : private adapters::detail::link_protocol {
       follow_address(each);
     }
   }
-  void stop() { mesh_link::stop_all(links_); }
+  void stop() {
+    listening_ends_.cancel();
+    mesh_link::stop_all(links_);
+  }
+  void update_probation() {
+    if (node_.now() >= probation_ends_) identity_.end_probation();
+  }
 
   /// The node is up.
   void reconnect(node_id id, std::string const& why) { links_.fail(*links_.link_to(id), why); }
@@ -110,6 +120,10 @@ class node_mesh final : private adapters::detail::link_protocol {
     return static_cast<connection&>(*mesh_link::of(&link));
   }
 
+  void end_listening() {
+    if (identity_.end_listening()) return events_.on_listened();
+    events_.on_fatal(failure_kind::disk, "cannot record the end of the bootstrap");
+  }
   void add_peer(map_node const& added) {
     if (added.id == identity_.self() || links_.contains(added.id)) return;
     auto const address = adapters::parse_peer_address(added.address);
@@ -221,10 +235,9 @@ class node_mesh final : private adapters::detail::link_protocol {
     bool const was_accepted = link.peer == node_id{};
     if (was_accepted) link.peer = hello->peer.from.node;
     if (link.peer != hello->peer.from.node) return unexpected_frame;
-    if (SYNOD_MUTANT(new_cluster_ignores_survivors, node_.now() < probation_ends_, false)) {
-      if (auto const why = identity_.fence_if_replaced(*hello))
-        return events_.on_fatal(failure_kind::data, *why), std::nullopt;
-    }
+    update_probation();
+    if (auto const why = identity_.fence_if_replaced(*hello))
+      return events_.on_fatal(failure_kind::data, *why), std::nullopt;
     if (auto const wrong = identity_.check(*hello)) {
       reject(link, *wrong);
       if (auto const why = identity_.fence_if_overlooked(*hello))
@@ -309,6 +322,7 @@ class node_mesh final : private adapters::detail::link_protocol {
   std::string client_address_;
   std::string last_rejection_;
   instant probation_ends_;
+  adapters::detail::alarm_queue::alarm listening_ends_{node_, [this] { end_listening(); }};
   adapters::detail::peer_links links_;
 };
 

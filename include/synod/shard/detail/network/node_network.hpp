@@ -328,6 +328,7 @@ class node_network final : private mesh_events, private router_links, private se
   // An idle node does not tick.
   void tick() {
     identity_.confirm_mark();
+    mesh_.update_probation();
     announce();
     clients_.announce();
     if (!identity_.is_mark_pending()) {
@@ -348,6 +349,7 @@ class node_network final : private mesh_events, private router_links, private se
     return std::nullopt;
   }
 
+  void on_listened() override { check_upgrade(), router_->on_new_routes(); }
   void on_up(node_id id, std::string const& client_address) override {
     peers_[id] = {};
     recovery_.on_up(id);

@@ -106,14 +106,28 @@ class node_identity {
   std::string obstacle() const {
     if (!map_) return "waiting to be added";
     if (!needs_all()) return "waiting for more of the initial nodes";
+    if (is_listening()) return std::string{adapters::detail::listening_text};
     adapters::node_list missing;
     for (node_id const node : ledger().initial_nodes) {
       if (!ledger().disks.contains(node)) missing.push_back({node, {}});
     }
     return adapters::detail::bootstrap_wait_text(missing);
   }
-  /// Whether this start has created an initial node's directory.
-  bool is_new() const noexcept { return is_new_; }
+  /// Whether this is the only initial node, in its `listening_period`. Nobody can dial port 0.
+  bool is_listening() const {
+    return needs_all() && !is_bootstrapped_ && !has_listened_ && first_map_->nodes.size() == 1 &&
+           SYNOD_MUTANT(cluster_of_one_serves_at_once,
+                        !first_map_->nodes[0].address.ends_with(":0"), false);
+  }
+  bool end_listening() {
+    has_listened_ = true;
+    return save_and_sync();
+  }
+  /// Call this from the `bootstrap_probation` after a start on.
+  void end_probation() {
+    if (is_on_probation() && map_->nodes.size() > 1)
+      storage_.put_record("probation", mesh_bytes(false));
+  }
 
   bootstrap_limits const& first_limits() const noexcept { return limits_; }
   /// Whether this node belongs to a cluster, all of whose nodes know `history_version`.
@@ -249,8 +263,9 @@ class node_identity {
   std::optional<std::string> fence_if_replaced(mesh_hello const& theirs) {
     node_id const peer = theirs.peer.from.node;
     auto const [has_served, known] = theirs.bootstrap;
-    if (theirs.peer.from.cluster != options_.cluster || theirs.peer.to != self_ || !has_served ||
-        known == 0 || known == storage_.disk_id() || ledger().is_initial(peer))
+    if (!is_on_probation() || theirs.peer.from.cluster != options_.cluster ||
+        theirs.peer.to != self_ || !has_served || known == 0 || known == storage_.disk_id() ||
+        ledger().is_initial(peer))
       return std::nullopt;
     fence(node_text(self_) + " has another disk than the one known for it by " + node_text(peer) +
           ", which has the data of an earlier cluster; check `data` and `peers`, or replace the "
@@ -356,7 +371,7 @@ class node_identity {
     shard_map first;
     if (auto const failed = initial_map(peers, options_.shards, options_.replicas, first))
       return service_error(std::string{"peers: "} + failed->what());
-    is_new_ = true;
+    storage_.put_record("probation", mesh_bytes(true));
     first_map_ = std::move(first);
     std::vector<std::byte> const encoded = encode_map(*first_map_);
     storage_.put_record("first-map", encoded);
@@ -407,12 +422,17 @@ class node_identity {
   }
 
   bool needs_all() const { return options_.bootstrap != bootstrap_policy::majority && first_map_; }
+  bool is_on_probation() const {
+    auto const stored = decode<bool>(storage_.record("probation"));
+    return SYNOD_MUTANT(new_cluster_ignores_survivors, stored && *stored, false);
+  }
   bool knows_a_majority() const {
     return 2 * ledger().initial_disks() > ledger().initial_nodes.size();
   }
   bool save_and_sync() {
     save();
-    bool const knows_all = ledger().initial_disks() == ledger().initial_nodes.size();
+    bool const knows_all =
+        ledger().initial_disks() == ledger().initial_nodes.size() && !is_listening();
     if (SYNOD_MUTANT(shards_bootstrap_with_a_majority, needs_all(), false) ? knows_all
                                                                            : knows_a_majority())
       is_bootstrapped_ = true;
@@ -440,7 +460,7 @@ class node_identity {
   std::map<node_id, bootstrap_notice> confirmed_;
   std::set<node_id> witnessed_;  // admitted by this process
   std::uint64_t written_mark_ = 0;
-  bool is_new_ = false;
+  bool has_listened_ = false;
   bool is_bootstrapped_ = false;
   bool is_upgraded_ = false;
 };
