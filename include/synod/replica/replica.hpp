@@ -196,7 +196,8 @@ class replica {
   void synod_campaign(instant now) noexcept {
     detail::no_reentry const in(busy_);
     if (!is_running()) return;
-    step(campaign_now{}, {}, now);
+    // Another core may lack that event, and then waits for its timeout.
+    if constexpr (requires { typename Core::commit_allowed; }) step(campaign_now{}, {}, now);
     settle(now);
   }
   /// Changes `replica_options::follower_reads`, for example after a rolling upgrade.

@@ -54,12 +54,12 @@ template <std::size_t N>
 using basic_event =
     std::variant<basic_start<N>, timer_expired, write_done, write_failed, basic_message_came<N>,
                  connection_lost, propose, read_index, basic_change_members<N>, transfer_leadership,
-                 commit_noticed, commits_allowed>;
+                 commit_noticed, commits_allowed, campaign_now>;
 using event = basic_event<max_group_size>;
 inline constexpr std::array event_names{
-    "start",          "timer_expired",       "persisted",     "write_failed",
-    "received",       "connection_lost",     "propose",       "read_index",
-    "change_members", "transfer_leadership", "commit_notice", "commit_allowed"};
+    "start",           "timer_expired",  "persisted",   "write_failed",   "received",
+    "connection_lost", "propose",        "read_index",  "change_members", "transfer_leadership",
+    "commit_notice",   "commit_allowed", "campaign_now"};
 
 template <std::size_t N = max_group_size>
 basic_event<N> as_event(persisted const& e) {
