@@ -45,7 +45,6 @@ TEST_CASE("cluster choice: tells clusters without an ID apart by their disks") {
   CHECK_FALSE(client.check("b:1", {.disks = {{2, 22}, {3, 13}}}).empty());
   CHECK(client.check("a:3", {.id = 5, .disks = {{1, 11}, {2, 12}, {3, 13}}}).empty());
   CHECK_FALSE(client.check("b:1", {.disks = {{2, 22}, {3, 13}}}).empty());
-  for (char const* const stopped : {"a:1", "a:3"}) client.lose(stopped);
   CHECK(client.check("a:2", {.recovered = 9, .disks = {{1, 11}, {2, 12}}}).empty());
   CHECK(names(client.check("a:1", {.disks = {{1, 11}, {2, 12}}}), "before the restore"));
 }

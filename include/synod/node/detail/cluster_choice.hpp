@@ -146,7 +146,9 @@ class cluster_choice {
     shown.is_blank() ? lose(server) : void(responding_[server] = shown);
   }
   /// Whether `earlier` responds at as many addresses as its successor, which may then be a copy.
+  /// A recovery of shards continues on the same disks, so it is none.
   bool outnumbers(cluster_identity const& earlier, cluster_identity const& later) const {
+    if (share_origin(earlier, later)) return false;
     int lead = 0;
     bool responds = false;
     for (auto const& [server, shown] : responding_) {
