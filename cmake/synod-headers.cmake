@@ -421,6 +421,7 @@ set(SYNOD_HEADERS
   synod/node/call_limits.hpp
   synod/node/checked_options.hpp
   synod/node/client_calls.hpp
+  synod/node/detail/access_requirement.hpp
   synod/node/detail/call_adapter.hpp
   synod/node/detail/call_catalog.hpp
   synod/node/detail/cluster_choice.hpp
@@ -433,6 +434,7 @@ set(SYNOD_HEADERS
   synod/node/detail/disk_startup.hpp
   synod/node/detail/memory_plan.hpp
   synod/node/detail/memory_watch.hpp
+  synod/node/detail/plain/peer_access.hpp
   synod/node/detail/plain/cluster_member.hpp
   synod/node/detail/access_rules.hpp
   synod/node/detail/admin_calls.hpp
@@ -495,6 +497,7 @@ set(SYNOD_HEADERS
   synod/node/detail/catch_up_watch.hpp
   synod/node/detail/client_guard.hpp
   synod/node/detail/client_port.hpp
+  synod/adapters/detail/file_version.hpp
   synod/adapters/detail/backup_file.hpp
   synod/adapters/detail/directory_watch.hpp
   synod/adapters/detail/file_log_check.hpp
@@ -1080,6 +1083,7 @@ set(SYNOD_ASIO_HEADERS
   synod/adapters/asio/client_calls.hpp
   synod/adapters/asio/client_connections.hpp
   synod/adapters/asio/client_host.hpp
+  synod/adapters/asio/detail/loopback_check.hpp
   synod/adapters/asio/detail/any_handler.hpp
   synod/adapters/asio/detail/admin_backend.hpp
   synod/adapters/asio/detail/blocked_signals.hpp
@@ -1178,6 +1182,7 @@ set(SYNOD_ASIO_HEADERS
 set(SYNOD_TLS_HEADERS
   synod/tls.hpp
   synod/adapters/openssl/certificates.hpp
+  synod/adapters/openssl/detail/tls_trust.hpp
   synod/adapters/openssl/detail/certificate_chain.hpp
   synod/adapters/openssl/detail/certificate_names.hpp
   synod/adapters/openssl/detail/handles.hpp

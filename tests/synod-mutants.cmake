@@ -105,7 +105,7 @@ if(TEST admin)
     snapshot_forgets_the_seal quota_blocks_draining)
 endif()
 if(TEST tls)
-  synod_mutants(NAME tls MUTANTS tls_clients_are_nodes tls_reads_files_once)
+  synod_mutants(NAME tls MUTANTS tls_clients_are_nodes tls_reads_files_once tls_trusts_for_ever unnamed_clients_administer)
 endif()
 if(TEST proxy)
   synod_mutants(NAME proxy MUTANTS

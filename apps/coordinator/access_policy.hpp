@@ -34,7 +34,6 @@ class access_policy final : public synod::adapters::detail::access_rules {
     rules_ = std::move(rules);
     state_ = std::move(state);
     port.guard().policy = this;
-    port.guard().denies_by_default = rules_.has_value();
   }
   /// A client that loses a permission is disconnected, which ends its watches and waits.
   void replace(permissions next) {
@@ -79,7 +78,9 @@ class access_policy final : public synod::adapters::detail::access_rules {
     auto const named = std::ranges::find(found.needs, false, &need::takes_any_prefix);
     if (named != found.needs.end()) {
       std::string_view const plural = kind_names.at(static_cast<std::size_t>(named->what));
-      text += node::audit_field(plural.substr(0, plural.size() - 1), named->names.key);
+      std::string const& name = named->names.key;
+      text += node::audit_field(plural.substr(0, plural.size() - 1),
+                                name == std::string(1, '\0') ? "" : name);
     }
     if (!found.leases.empty()) text += " lease=" + std::to_string(found.leases.front().value);
     return text + found.fields;
@@ -117,7 +118,9 @@ class access_policy final : public synod::adapters::detail::access_rules {
     text.append(" ").append(kind_names.at(static_cast<std::size_t>(wanted.what)));
     if (wanted.takes_any_prefix) return text;
     bool const is_all = wanted.names.key.empty() || wanted.names.key == std::string(1, '\0');
-    return text + " " + (is_all ? "*" : wanted.names.key);
+    if (is_all) return text + " *";
+    bool const needs_star = !is_one_name(wanted.names) && !wanted.names.key.ends_with('/');
+    return text + " " + wanted.names.key + (needs_star ? "*" : "");
   }
 
   synod::adapters::detail::client_port* port_ = nullptr;

@@ -52,6 +52,9 @@ struct call_class {
   call_class& on(level how, co::key_range const& keys) {
     return needs.push_back({how, kind::keys, keys}), *this;
   }
+  call_class& below(level how, kind what, std::string const& prefix) {
+    return needs.push_back({how, what, co::prefix(prefix)}), *this;
+  }
   call_class& on_any(level how, kind what) { return needs.push_back({how, what, {}, true}), *this; }
   call_class& with(synod::lease_id lease) {
     if (lease != synod::lease_id{} && (leases.empty() || leases.back() != lease))
@@ -103,7 +106,7 @@ inline void classify(call_class& to, store::status const&) { to.on_any(read, key
 inline void classify(call_class& to, store::lease_keys const& c) { to.on_any(read, keys).with(c.lease); }
 inline void classify(call_class& to, store::put const& c) { to.on(write, keys, c.key).with(c.lease.value_or(synod::lease_id{})); }
 inline void classify(call_class& to, store::erase const& c) { to.on(write, c.keys); }
-inline void classify(call_class& to, store::compact const& c) { to.on(administer, keys, "").counting("revision", c.revision); }
+inline void classify(call_class& to, store::compact const& c) { to.below(administer, keys, "").counting("revision", c.revision); }
 // clang-format on
 inline void classify(call_class& to, store::changed_since const& c) {
   to.on_any(read, keys);
@@ -158,7 +161,7 @@ inline void classify(call_class& to, lock::release const& c) { to.on(write, lock
 inline void classify(call_class& to, lock::proclaim const& c) { to.on(write, locks, c.token.name).with(c.lease); }
 inline void classify(call_class& to, lock::get_holder const& c) { to.on(read, locks, c.name); }
 inline void classify(call_class& to, lock::check_token const& c) { to.on(read, locks, c.token.name); }
-inline void classify(call_class& to, lock::list_claims const& c) { to.on(read, locks, c.prefix); }
+inline void classify(call_class& to, lock::list_claims const& c) { to.below(read, locks, c.prefix); }
 inline void classify(call_class& to, lock::force_release const& c) { to.on(administer, locks, c.token.name).counting("token", c.token.value); }
 
 inline void classify(call_class& to, queue::settle const& c) { to.on_any(write, topics).with(c.acknowledge).producing(c.produce); }
@@ -180,7 +183,7 @@ inline void classify(call_class& to, queue::describe_topic const& c) { to.on(rea
 inline void classify(call_class& to, queue::get_backoff const& c) { to.on(read, topics, c.topic); }
 inline void classify(call_class& to, queue::peek const& c) { to.on(read, topics, c.topic); }
 inline void classify(call_class& to, queue::measure_lag const& c) { to.on(read, topics, c.topic); }
-inline void classify(call_class& to, queue::list_topics const&) { to.on(read, topics, ""); }
+inline void classify(call_class& to, queue::list_topics const&) { to.below(read, topics, ""); }
 inline void classify(call_class& to, queue::delete_group const& c) { to.on(administer, topics, c.topic).noting("group", c.group); }
 inline void classify(call_class& to, queue::delete_topic const& c) { to.on(administer, topics, c.topic); }
 inline void classify(call_class& to, queue::purge const& c) { to.on(administer, topics, c.topic).noting("group", c.group); }
@@ -192,7 +195,7 @@ inline void classify(call_class& to, counter::erase const& c) { to.on(write, cou
 inline void classify(call_class& to, registry::add const& c) { to.on(write, services, c.service).with(c.lease); }
 inline void classify(call_class& to, registry::remove const& c) { to.on_any(write, services).with(c.lease); }
 inline void classify(call_class& to, registry::list const& c) { to.on(read, services, c.service); }
-inline void classify(call_class& to, registry::list_services const&) { to.on(read, services, ""); }
+inline void classify(call_class& to, registry::list_services const&) { to.below(read, services, ""); }
 // clang-format on
 
 }  // namespace classes

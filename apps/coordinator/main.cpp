@@ -11,6 +11,7 @@
 #include "apps/coordinator/access_policy.hpp"
 #include "apps/coordinator/history_trimmer.hpp"
 #include "apps/coordinator/permissions_file.hpp"
+#include "apps/coordinator/permissions_watch.hpp"
 #include "apps/daemon/failure.hpp"
 #include "apps/daemon/node_flags.hpp"
 #include "apps/daemon/node_process.hpp"
@@ -25,7 +26,6 @@ namespace {
 using synod_daemon::exit_code;
 
 struct coordinator_options : synod_daemon::node_options {
-  std::vector<std::string> administrators;
   std::string permissions_file;
 };
 
@@ -47,14 +47,19 @@ std::optional<exit_code> parse_options(int count, char const* const* words,
   flags.allow_single_node();
   flags.number("--quota-mib", into.quota_mib, 0, 1U << 20,
                "reject writes that add data once the state has this size; 0: no limit");
-  flags.texts("--administrator", into.administrators, "NAME",
-              "common name or DNS name of a client certificate that may administer; repeatable. "
-              "Default: every client may, unless there are --permissions");
   flags.security_file("--permissions", into.permissions_file,
-                      "lines of NAME LEVEL KIND PREFIX; all that they do not allow is denied");
+                      "lines of CLIENT LEVEL KIND NAME; all that they do not allow is denied");
+  flags.file_check(
+      "--check-permissions", "check such a file, and exit",
+      [](std::string const& file) { return summary_of(parse_permissions(text::from_file(file))); });
+  into.rules_flag = "--permissions";
   return flags.parse(count, words, [&]() -> std::string {
     if (!flags.is_given("--peers") && !flags.is_given("--listen") && !into.status)
       into.status = {"127.0.0.1", 9379};
+    into.has_rules = !into.permissions_file.empty();
+    if (into.has_rules && std::ranges::count(into.administrators, "*") != 0)
+      return "--administrator *: would override all --permissions; add the rule `* administer "
+             "cluster` instead";
     if (!into.certificate.empty()) return "";
     if (!into.permissions_file.empty()) return "--permissions: needs the --tls options";
     return into.administrators.empty() ? "" : "--administrator: needs the --tls options";
@@ -78,19 +83,11 @@ std::optional<permissions> read_permissions(std::string const& file) try {
                               std::string{"--permissions "} + wrong.what()};
 }
 
-bool reload_permissions(std::string const& file, access_policy& policy,
-                        synod_daemon::event_log& out) try {
-  policy.replace(parse_permissions(text::from_file(file)));
-  out.info("new permissions are in use");
-  return true;
-} catch (text::read_error const& wrong) {
-  out.error(std::string{"--permissions "} + wrong.what() + "; the previous rules stay in use");
-  return false;
-}
-
 void serve(coordinator_options const& options, synod_daemon::node_process& process) {
-  std::optional<permissions> rules = read_permissions(options.permissions_file);
   access_policy policy;
+  std::optional<permissions_watch> watch;
+  if (options.has_rules) watch.emplace(options.permissions_file, policy, process);
+  std::optional<permissions> rules = read_permissions(options.permissions_file);
   synod::service_options chosen = process.service_options();
   chosen.clients = to_text(options.listen);
   chosen.max_clients = process.max_clients();
@@ -101,17 +98,8 @@ void serve(coordinator_options const& options, synod_daemon::node_process& proce
     history = std::min(history, (std::uint64_t{options.quota_mib} << 20) / 8);
   }
   exit_on_end ending{process};
-  bool is_reloaded = true;
   auto tuning = process.tuning();
-  if (rules) {
-    tuning.more_metrics = [&] {
-      synod::detail::metrics_writer own;
-      own.add("permissions_last_reload_successful",
-              "0 while the permissions file is unusable and the previous rules apply.",
-              is_reloaded ? 1U : 0U);
-      return own.take();
-    };
-  }
+  if (watch) tuning.more_metrics = [&] { return watch->metrics(); };
   synod::service<synod::coordination::machine> running{process.loop(), chosen, std::move(initial),
                                                        tuning};
   running.node().attach(ending);
@@ -119,12 +107,12 @@ void serve(coordinator_options const& options, synod_daemon::node_process& proce
   policy.guard(port, std::move(rules), [&]() -> co::machine const& {
     return running.node().state().inner().value<co::machine>();
   });
-  port.guard().on_audit = [&](std::string const& line) { process.out().audit(line); };
+  port.guard().on_audit = [&](std::string const& line) { return process.out().audit(line); };
+  process.on_blocked([&] { port.disconnect_if([](auto const&) { return true; }); });
   history_trimmer trimmer{running, process};
   process.on_reload([&] {
     process.out().info(process.tls() ? "SIGHUP: reloading" : "SIGHUP: no TLS files to reload");
-    if (!options.permissions_file.empty())
-      is_reloaded = reload_permissions(options.permissions_file, policy, process.out());
+    if (watch) watch->reload();
   });
   synod::adapters::peer_address const bound{options.listen.host, running.node().client_port()};
   process.run(to_text(bound), [&] { running.node().prepare_to_stop([&] { running.stop(); }); });

@@ -37,8 +37,12 @@ inline constexpr std::array<std::string_view, 7> kind_names{
 struct grant {
   level how = level::read;
   kind what = kind::keys;
-  std::string prefix{};
+  std::string name{};
+  bool is_prefix = true;
 
+  synod::coordination::key_range names() const {
+    return is_prefix ? synod::coordination::prefix(name) : synod::coordination::key_range{name};
+  }
   bool operator==(grant const&) const = default;
 };
 
@@ -46,18 +50,22 @@ struct grant {
 struct need {
   level how = level::read;
   kind what = kind::keys;
-  /// Without an `end`, a name or a prefix: a grant covers the one exactly if it covers the other.
   synod::coordination::key_range names{};
   bool takes_any_prefix = false;
 };
+
+inline bool is_one_name(synod::coordination::key_range const& names) {
+  return names.end.empty() || (!names.is_unbounded() && names.end == names.key + '\0');
+}
 
 inline bool covers(grant const& given, need const& wanted) {
   if (given.how < wanted.how || (given.what != wanted.what && wanted.what != kind::anything))
     return false;
   if (wanted.takes_any_prefix) return true;
-  if (!wanted.names.key.starts_with(given.prefix)) return false;
+  if (!given.is_prefix) return wanted.names.key == given.name && is_one_name(wanted.names);
+  if (!wanted.names.key.starts_with(given.name)) return false;
   if (wanted.names.end.empty()) return true;
-  synod::coordination::key_range const all = synod::coordination::prefix(given.prefix);
+  synod::coordination::key_range const all = given.names();
   return all.is_unbounded() || (!wanted.names.is_unbounded() && wanted.names.end <= all.end);
 }
 
@@ -79,7 +87,7 @@ struct permissions {
   bool exceed(permissions const& next, std::vector<std::string> const& names) const {
     auto const loses = [&](std::vector<grant> const& all) {
       return std::ranges::any_of(all, [&](grant const& each) {
-        return !next.allow(names, {each.how, each.what, {each.prefix}});
+        return !next.allow(names, {each.how, each.what, each.names()});
       });
     };
     return loses(for_all) || std::ranges::any_of(names, [&](std::string const& name) {

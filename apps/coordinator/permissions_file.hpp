@@ -9,5 +9,7 @@ namespace synod_coordinator {
 
 /// Throws `text::read_error`, also for a file without rules.
 permissions parse_permissions(text::source input);
+/// One line for people.
+std::string summary_of(permissions const& rules);
 
 }  // namespace synod_coordinator

@@ -119,13 +119,20 @@ groups:
         annotations:
           summary: '{{ $labels.instance }} uses an outdated password file'
           action: Correct the file; the log of the node has the cause.
+      - alert: SynodTlsFilesInvalid
+        expr: synod_certificates_last_reload_successful == 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: '{{ $labels.instance }} uses outdated certificates and authorities'
+          action: Correct the files; the log of the node has the cause.
       - alert: SynodPermissionsFileInvalid
         expr: synod_permissions_last_reload_successful == 0
         for: 5m
         labels: {severity: warning}
         annotations:
           summary: '{{ $labels.instance }} uses outdated permissions'
-          action: Correct the file and send SIGHUP; the log of the node has the cause.
+          action: Correct the file; the log of the node has the cause.
 
   - name: synod-queues
     rules:

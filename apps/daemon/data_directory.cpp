@@ -128,6 +128,19 @@ void leave_alone(node_options const& options, synod::service_options const& serv
   out.info(tool::era_report(options.next_era));
 }
 
+void drop_access_rules(node_options const& options, event_log& out) {
+  synod::any_log log = open_data_directory(options, {}).log;
+  std::uint64_t const changes = synod::detail::access_changes(log);
+  if (changes % 2 == 0) return out.info("this node knows of no access rules");
+  if (!out.audit({}, true, "drop_access_rules"))
+    throw failure{exit_internal, "the audit line cannot be written; nothing was changed"};
+  if (adapters::write_note(log, synod::detail::access_note, std::to_string(changes + 1)).code !=
+      synod::errc::ok)
+    throw failure{exit_data, options.data + ": " + log.last_error()};
+  out.info("once this node has started, the cluster no longer requires " + options.rules_flag +
+           ". Any node that starts with it makes it required again");
+}
+
 }  // namespace
 
 opened_log open_data_directory(node_options const& options, std::function<void()> on_progress) {
@@ -159,6 +172,7 @@ void recover(node_options const& options, synod::service_options service, event_
     return open_data_directory(options, {}).log;
   };
   if (options.alone) return leave_alone(options, service, out);
+  if (options.drops_rules) return drop_access_rules(options, out);
   if (options.cancels_recovery) {
     synod::cancel_recovery(service);
     out.info("the recovery plan is withdrawn");

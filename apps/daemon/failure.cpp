@@ -31,6 +31,10 @@ std::string with_flag_names(std::string_view message, node_options const& option
       {"`memory_bytes`", "--memory-mib"},
       {"`max_client_bytes`", "--client-memory-mib"},
       {"clear `platform` if no command depends on it", "pass --platform any if no scripts run"},
+      {"`tls`", "the --tls options"},
+      {"`trusts_network`", "--trusted-network"},
+      {"`node_names`", "--tls-node-name"},
+      {"`peer_authorities`", "--tls-peer-authorities"},
       {"`joins`", "--join"},
       {"`replaces`", "--replace"},
       {"call `change_nodes`", options.change_nodes_advice}};
@@ -45,6 +49,7 @@ std::string with_flag_names(std::string_view message, node_options const& option
 failure failure_of(synod::service_error const& why, node_options const& options) {
   failure said{code_of(why.kind), with_flag_names(why.what(), options)};
   // These begin with the name of an option.
+  if (said.text.starts_with("clients:")) said.text.replace(0, said.text.find(':'), "listen");
   if (said.code == exit_data) said.text.replace(0, said.text.find(':'), options.data);
   if (said.code == exit_command_line || said.code == exit_address) said.text.insert(0, "--");
   return said;

@@ -51,13 +51,24 @@ void event_log::write(log_level level, std::string_view text) {
   if (speaks(level)) write_always(level, text);
 }
 
-void event_log::write_always(log_level level, std::string_view text) {
+bool event_log::audit(synod::adapters::detail::client_identity const& who, bool is_allowed,
+                      std::string const& action) {
+  auto const now = std::chrono::duration_cast<std::chrono::milliseconds>(
+      std::chrono::system_clock::now().time_since_epoch());
+  return audit(audit_line(static_cast<std::uint64_t>(now.count()), who, is_allowed, action,
+                          is_allowed ? "" : "an administrator")) &&
+         is_allowed;
+}
+
+bool event_log::write_always(log_level level, std::string_view text) {
   auto const at = std::chrono::system_clock::now();
   if (dropped_ != 0 &&
       put(log_line(at, log_level::warn, node_, text_of(dropped_, " log lines were dropped")))) {
     dropped_ = 0;
   }
-  if (!put(log_line(at, level, node_, text))) ++dropped_;
+  if (put(log_line(at, level, node_, text))) return true;
+  ++dropped_;
+  return false;
 }
 
 void event_log::write(log_level level, repeated_event& place, std::string_view text) {

@@ -7,6 +7,8 @@
 #include <string>
 #include <string_view>
 
+#include "synod/node/detail/access_rules.hpp"
+
 namespace synod_daemon {
 
 enum class log_level : std::uint8_t { debug, info, warn, error };
@@ -30,14 +32,17 @@ class event_log {
   void info(std::string_view text) { write(log_level::info, text); }
   void warn(std::string_view text) { write(log_level::warn, text); }
   void error(std::string_view text) { write(log_level::error, text); }
-  /// As `info`, whatever the least level is.
-  void audit(std::string_view text) { write_always(log_level::info, text); }
+  /// As `info`, whatever the least level is. False if the line is dropped.
+  bool audit(std::string_view text) { return write_always(log_level::info, text); }
+  /// Returns whether the action may proceed: it is allowed, and its line is written.
+  bool audit(synod::adapters::detail::client_identity const& who, bool is_allowed,
+             std::string const& action);
 
   /// At most once in ten seconds.
   void write(log_level level, repeated_event& place, std::string_view text);
 
  private:
-  void write_always(log_level level, std::string_view text);
+  bool write_always(log_level level, std::string_view text);
 
   log_level least_;
   std::uint64_t node_;

@@ -5,6 +5,8 @@
 #include <iostream>
 #include <utility>
 #include "apps/daemon/failure.hpp"
+#include "apps/text/escape.hpp"
+#include "apps/text/lines.hpp"
 #include "apps/tool/command_line.hpp"
 #include "apps/tool/decimal_options.hpp"
 #include "apps/tool/era_flags.hpp"
@@ -40,6 +42,8 @@ void check_together(node_options const& o) {
   if (o.certificate.empty() != o.key.empty() || o.key.empty() != o.authorities.empty()) {
     refuse("--tls-certificate, --tls-key and --tls-authorities: all three are needed, or none");
   }
+  if (o.certificate.empty() && (!o.peer_authorities.empty() || !o.node_names.empty()))
+    refuse("--tls-peer-authorities and --tls-node-name: need the other --tls options");
   if (o.listen == o.own_address()) {
     refuse("--listen: " + to_text(o.listen) + " is also this node's address in --peers");
   }
@@ -120,6 +124,9 @@ void describe_recovery(CLI::App& line, node_options& o) {
           ->excludes(alone, collect);
   line.add_flag("--recover-cancel", o.cancels_recovery, "as `synodctl recover cancel`; then exit")
       ->excludes(alone, collect, apply);
+  line.add_flag("--drop-access-rules", o.drops_rules,
+                "let the cluster serve clients without access rules again; then exit")
+      ->excludes(alone, collect, apply, "--recover-cancel");
 }
 
 void describe_operation(CLI::App& line, node_options& o) {
@@ -200,6 +207,16 @@ node_flags::node_flags(std::string const& program, std::string const& descriptio
   security_file("--tls-key", into.key, "private key of the certificate");
   security_file("--tls-authorities", into.authorities,
                 "CA certificates for verifying clients and peers");
+  security_file("--tls-peer-authorities", into.peer_authorities,
+                "CA certificates that sign only nodes; replaces the check of their addresses");
+  texts("--tls-node-name", into.node_names, "NAME",
+        "name in the nodes' certificates; repeatable; replaces the check of their addresses");
+  texts("--administrator", into.administrators, "NAME",
+        "with authentication: who may administer; repeatable; * for everyone");
+  parser_->add_flag("--trusted-network", into.trusts_network,
+                    "serve anyone on addresses that have no authentication, not only on loopback");
+  parser_->add_flag("--status-shows-names", into.status_shows_names,
+                    "with authentication: --status still shows names, not only totals");
   describe_operation(*parser_, into);
   describe_limits(*this, into);
   shares_memory("--quota-mib", into.quota_mib, memory_plan::state, memory_plan::mib);
@@ -228,6 +245,19 @@ void node_flags::security_file(std::string const& name, std::string& value,
     return file.empty() ? "the file name is empty; give one, or omit the option" : "";
   };
   parser_->add_option(name, value, help)->type_name("FILE")->check(check);
+}
+
+void node_flags::file_check(std::string const& name, std::string const& help,
+                            std::function<std::string(std::string const&)> read) {
+  auto const run = [name, summarize = std::move(read)](std::string const& file) {
+    try {
+      std::cout << ::text::escaped(file + ": " + summarize(file)) << '\n';
+    } catch (::text::read_error const& wrong) {
+      throw CLI::ValidationError(name + " " + ::text::escaped(wrong.what()));
+    }
+    throw CLI::Success{};
+  };
+  parser_->add_option_function<std::string>(name, run, help)->type_name("FILE");
 }
 
 void node_flags::choice(std::string const& name, std::string& value,

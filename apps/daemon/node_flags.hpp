@@ -30,6 +30,9 @@ class node_flags {
             std::string const& help);
   /// Rejects an empty name, as from an unset shell variable, which would switch the protection off.
   void security_file(std::string const& name, std::string& value, std::string const& help);
+  /// `read` returns a summary of the file, or throws `text::read_error`. The program then exits.
+  void file_check(std::string const& name, std::string const& help,
+                  std::function<std::string(std::string const&)> read);
   /// The first word is the default.
   void choice(std::string const& name, std::string& value, std::vector<std::string> const& words,
               std::string const& help);

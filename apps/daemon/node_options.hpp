@@ -38,6 +38,15 @@ struct node_options {
   std::string certificate;
   std::string key;
   std::string authorities;
+  std::string peer_authorities;
+  std::vector<std::string> node_names;
+  std::vector<std::string> administrators;
+  bool trusts_network = false;
+  bool status_shows_names = false;
+  /// The flag that restricts this program's clients, and whether it is given.
+  std::string rules_flag;
+  bool has_rules = false;
+  bool drops_rules = false;
   std::string backup_dir;
   std::optional<synod::adapters::peer_address> peer_listen;
   synod::bootstrap_policy bootstrap = synod::bootstrap_policy::all;
@@ -70,7 +79,7 @@ struct node_options {
 
   /// Whether the program changes or reads the directory and exits, instead of serving.
   bool recovers() const {
-    return alone || cancels_recovery || !report_file.empty() || !plan_file.empty();
+    return alone || cancels_recovery || drops_rules || !report_file.empty() || !plan_file.empty();
   }
   std::uint64_t memory_bytes() const { return std::uint64_t{memory_mib} << 20; }
   /// Where this node listens for the others.

@@ -12,6 +12,7 @@
 #include "apps/daemon/process.hpp"
 #include "apps/tool/out_of_memory.hpp"
 #include "synod/adapters/asio/detail/heap_trimmer.hpp"
+#include "synod/adapters/asio/detail/loopback_check.hpp"
 #include "synod/base/contract.hpp"
 #include "synod/text.hpp"
 #include "synod/tls.hpp"
@@ -35,11 +36,13 @@ std::uint32_t fit_clients_into(std::uint64_t descriptors, std::uint32_t wanted, 
 std::shared_ptr<synod::adapters::encryption> open_tls(node_options const& options, event_log& out) {
   if (options.certificate.empty()) return nullptr;
   std::string wrong;
-  synod::tls const files{options.certificate, options.key, options.authorities};
+  synod::tls const files{options.certificate, options.key, options.authorities,
+                         options.peer_authorities, options.node_names};
   auto const log = [&out](std::string_view event) {
     event == synod::adapters::detail::certificates_reloaded ? out.info(event) : out.warn(event);
   };
   auto opened = files({true, log}, wrong);
+  if (wrong.starts_with("peer_")) wrong[wrong.find('_')] = '-';
   if (!opened) throw failure{exit_command_line, "--tls-" + wrong};
   return opened;
 }
@@ -70,7 +73,9 @@ synod::service_options service_options_of(node_options const& options) {
           .disk_reserve_bytes = std::uint64_t{options.disk_reserve_mib} << 20,
           .snapshot_bytes_per_second = std::uint64_t{options.snapshot_kib_per_second} << 10,
           .memory_bytes = options.memory_bytes(),
-          .max_client_bytes = std::uint64_t{options.client_memory_mib} << 20};
+          .max_client_bytes = std::uint64_t{options.client_memory_mib} << 20,
+          .trusts_network = options.trusts_network,
+          .status_shows_names = options.status_shows_names};
 }
 
 event_log* log_of_violations = nullptr;
@@ -87,6 +92,19 @@ node_process::node_process(node_options const& options, event_log& out)
       reload_signal_(loop_, SIGHUP) {
   check_backup_directory(options.backup_dir, out);
   prepare_memory(options, out);
+  requirement_.has_rules = options.has_rules;
+  requirement_.on_blocked = [this] {
+    out_.error("this node serves no client: its cluster requires " + options_.rules_flag +
+               ". Restart it with that, or end the requirement with --drop-access-rules");
+    if (close_clients_) close_clients_();
+  };
+}
+
+void node_process::require_trust(char const* flag, synod::adapters::peer_address const& at,
+                                 std::string const& authentication) {
+  if (options_.trusts_network || synod::adapters::detail::is_loopback(loop_, at)) return;
+  std::string const why = synod::adapters::detail::open_listener_text(at, authentication);
+  throw failure{exit_command_line, text_of(flag, ": ", with_flag_names(why, options_))};
 }
 
 node_process::~node_process() { block_reload_signal(true); }
@@ -102,16 +120,18 @@ synod::service_options node_process::service_options() {
   return chosen;
 }
 
-synod::service_tuning node_process::tuning() const {
+synod::service_tuning node_process::tuning() {
   return {.max_waiting_bytes = std::size_t{options_.client_memory_mib} << 20,
           .heartbeat = synod::milliseconds(options_.heartbeat_ms),
           .answer_timeout = synod::milliseconds(options_.request_timeout_ms),
           .keep_entries = options_.keep_entries,
-          .reports = [this](synod::adapters::report_level level, std::string_view what) {
-            level == synod::adapters::report_level::info
-                ? out_.info(what)
-                : out_.warn(with_flag_names(what, options_));
-          }};
+          .reports =
+              [this](synod::adapters::report_level level, std::string_view what) {
+                level == synod::adapters::report_level::info
+                    ? out_.info(what)
+                    : out_.warn(with_flag_names(what, options_));
+              },
+          .synod_access = &requirement_};
 }
 
 void node_process::wait_for_reload() {

@@ -11,6 +11,7 @@
 #include <optional>
 #include <string>
 #include <utility>
+#include "apps/daemon/client_access.hpp"
 #include "apps/daemon/log_figures.hpp"
 #include "apps/daemon/node_options.hpp"
 #include "synod/node/service_tuning.hpp"
@@ -35,7 +36,16 @@ class node_process {
   std::uint32_t max_clients() const noexcept { return max_clients_; }
 
   synod::service_options service_options();
-  synod::service_tuning tuning() const;
+  synod::service_tuning tuning();
+  /// For a program with a client protocol of its own.
+  client_access access(bool authenticates) const {
+    return {authenticates, options_.administrators, &requirement_};
+  }
+  /// `close_all` runs when the node learns that it lacks the rules that its cluster requires.
+  void on_blocked(std::function<void()> close_all) { close_clients_ = std::move(close_all); }
+  /// For an address without authentication. Throws `failure` unless it is loopback or trusted.
+  void require_trust(char const* flag, synod::adapters::peer_address const& at,
+                     std::string const& authentication);
   /// Only while the service runs.
   log_figures figures() const { return figures_(); }
 
@@ -56,6 +66,8 @@ class node_process {
   boost::asio::io_context loop_{1};
   boost::asio::signal_set stop_signals_;
   boost::asio::signal_set reload_signal_;
+  synod::adapters::detail::access_requirement requirement_;
+  std::function<void()> close_clients_;
   std::function<void()> reload_;
   std::function<log_figures()> figures_;
   std::optional<synod::service_error> failed_;

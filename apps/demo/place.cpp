@@ -44,7 +44,7 @@ std::vector<std::string> nonempty_keys(std::string const& file, std::ostream& er
   auto const warn = [&errors](std::string const& message) {
     errors << "demo: warning: " << text::escaped(message) << '\n';
   };
-  tool::key_list const list{tool::open_input(file), tool::key_syntax::text, warn};
+  tool::key_list const list{tool::open_input(file), tool::key_syntax::trimmed, warn};
   std::vector<std::string> keys;
   for (std::string_view const key : list.keys()) {
     if (!key.empty()) keys.emplace_back(key);

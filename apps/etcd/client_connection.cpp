@@ -122,6 +122,8 @@ void client_connection::deliver(std::string_view bytes) {
   if (http2_start.starts_with(first_bytes_)) return;
   auto const make = first_bytes_.starts_with(http2_start) ? make_http2_session : make_http1_session;
   session_ = make(context_, [this] { schedule(); });
+  session_->client = {{tls_ ? tls_->peer_names() : std::vector<std::string>{}, name_},
+                      tls_ != nullptr};
   session_->receive(std::exchange(first_bytes_, {}));
 }
 
@@ -218,6 +220,10 @@ void client_connection::report_violation(std::string const& what) {
 
 void client_connection::sweep() {
   if (!is_open() || handshake_.is_waiting()) return;
+  if (auto const why = tls_ ? tls_->lost_trust() : std::nullopt) {
+    owner_.warn("untrusted", "client " + name_ + " disconnected: " + *why);
+    return close();
+  }
   if (session_) session_->wake_if_waiting();
   transport_time const since =
       session_ ? session_->incomplete_since().value_or(context_.now) : phase_start_;

@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: BSL-1.0
 #include "apps/etcd/client_tls.hpp"
 
-#include <filesystem>
 #include <string>
 #include <system_error>
 #include <utility>
 #include <vector>
 
 #include "apps/daemon/failure.hpp"
+#include "synod/adapters/detail/file_version.hpp"
 #include "synod/adapters/openssl/detail/standard_context.hpp"
 #include "synod/adapters/openssl/tls_stream.hpp"
 
@@ -30,10 +30,12 @@ class client_encryption final : public adapters::encryption {
   }
   std::unique_ptr<adapters::encrypted_stream> accept_client(
       adapters::accept_options const& options) override {
-    return std::make_unique<adapters::tls_stream>(context_.get(), options);
+    auto stream = std::make_unique<adapters::tls_stream>(trust_->context.get(), options);
+    if (!files_.authorities.empty()) stream->follow(trust_);
+    return stream;
   }
   void look() override {
-    if (modification_times() != loaded_) reload_certificates();
+    if (versions() != loaded_) reload_certificates();
   }
   bool reload_certificates() override {
     std::string const error = load();
@@ -43,14 +45,13 @@ class client_encryption final : public adapters::encryption {
   }
 
  private:
-  std::vector<std::filesystem::file_time_type> modification_times() const {
-    std::error_code missing;
-    return {std::filesystem::last_write_time(files_.certificate, missing),
-            std::filesystem::last_write_time(files_.key, missing),
-            std::filesystem::last_write_time(files_.authorities, missing)};
+  std::vector<adapters::detail::file_version> versions() const {
+    using adapters::detail::version_of_file;
+    return {version_of_file(files_.certificate), version_of_file(files_.key),
+            version_of_file(files_.authorities)};
   }
   std::string load() {
-    loaded_ = modification_times();
+    loaded_ = versions();
     std::string error;
     auto made = adapters::detail::standard_tls_context(files_, error);
     if (!made) return error;
@@ -59,14 +60,15 @@ class client_encryption final : public adapters::encryption {
     if (files_.authorities.empty())
       SSL_CTX_set_cert_verify_callback(
           made.get(), [](X509_STORE_CTX*, void*) { return 1; }, nullptr);
-    context_ = std::move(made);
+    trust_->replace(std::move(made));
     return {};
   }
 
   synod::backend_tls files_;
   synod_daemon::event_log& out_;
-  std::vector<std::filesystem::file_time_type> loaded_;
-  adapters::detail::openssl_ptr<SSL_CTX, &SSL_CTX_free> context_;
+  std::vector<adapters::detail::file_version> loaded_;
+  std::shared_ptr<adapters::detail::tls_trust> trust_ =
+      std::make_shared<adapters::detail::tls_trust>();
 };
 
 }  // namespace

@@ -74,7 +74,12 @@ void add_cluster(routes& to, local_member& self) {
                                       bound(list_members));
   to.add_unary<pb::MemberRemoveRequest>("/etcdserverpb.Cluster/MemberRemove",
                                         {"/cluster/member/remove"}, bound(remove_member));
+  to.reserve_last<pb::MemberRemoveRequest>(
+      [](auto const& request) { return " node=" + std::to_string(request.id()); });
   to.add_unary<pb::SetNodesRequest>("/synod.Admin/SetNodes", {"/synod/nodes"}, bound(set_members));
+  to.reserve_last<pb::SetNodesRequest>([](auto const& request) {
+    return synod::adapters::detail::audit_field("nodes", request.peers());
+  });
 }
 
 }  // namespace synod_etcd

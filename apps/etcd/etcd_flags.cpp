@@ -134,6 +134,7 @@ class flag_translator {
     translate_members(is_etcd_style);
     translate_client_urls(is_etcd_style);
     translate_limits();
+    translate_lists();
     for (etcd_flag const& each : etcd_flags) {
       auto const* const given = each.use == flag_use::renamed ? find(each.name) : nullptr;
       if (given == nullptr) continue;
@@ -225,6 +226,9 @@ class flag_translator {
     auto const* const auth = find("peer-client-cert-auth");
     if (auth != nullptr && auth->is_true() && !has_peer_tls_)
       auth->reject("needs --peer-cert-file");
+    if (auto const* const names = any_of({"peer-cert-allowed-cn", "peer-cert-allowed-hostname"});
+        names != nullptr && !has_peer_tls_)
+      names->reject("needs --peer-cert-file");
     if (given == nullptr) return;
     into_.clients_share_peer_tls = false;
     for (auto const& [name, option] : {std::pair{"peer-cert-file", "--tls-certificate"},
@@ -324,6 +328,16 @@ class flag_translator {
             .append(each.uses_tls ? "https://" : "http://")
             .append(to_text(each.at));
       }
+    }
+  }
+
+  void translate_lists() {
+    for (auto const& [name, option] : {std::pair{"peer-cert-allowed-cn", "--tls-node-name"},
+                                       {"peer-cert-allowed-hostname", "--tls-node-name"},
+                                       {"host-whitelist", "--host-whitelist"}}) {
+      if (find(name) == nullptr) continue;
+      for (std::string const& each : list_in(value_of(name)))
+        native_.insert(native_.end(), {option, each});
     }
   }
 

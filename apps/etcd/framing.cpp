@@ -220,6 +220,7 @@ unsigned http_status_of(status_code code) {
     case status_code::invalid_argument:
     case status_code::failed_precondition:
     case status_code::out_of_range: return 400;
+    case status_code::permission_denied: return 403;
     case status_code::not_found: return 404;
     case status_code::resource_exhausted: return 429;
     case status_code::cancelled: return 499;

@@ -31,6 +31,11 @@ http_call::http_call(http_session& session, request_head const& head)
       route_(session.context_.paths.find(head)),
       requires_leader_(head.requires_leader),
       uses_chunks_(head.uses_chunks) {
+  if (route_.format == call_format::json) {
+    rpc_status foreign = session.context_.rules.check_origin(session.client, head);
+    if (foreign.code != status_code::ok)
+      route_ = {.format = call_format::json, .error = std::move(foreign)};
+  }
   if (route_.timeout) deadline_ = session.context_.now + *route_.timeout;
 }
 
@@ -174,6 +179,7 @@ void http_call::deliver(std::size_t size) {
   if (!is_grpc() && request.ByteSizeLong() > limit) {
     return close(message_too_large(request.ByteSizeLong(), limit));
   }
+  if (!accept(session_->context_.rules.authorize(session_->client, served, request))) return;
   is_dispatched_ = true;
   if (handler_) return handler_->on_request(request);
   served.unary(request, shared_from_this());

@@ -13,6 +13,7 @@
 #include <utility>
 #include <vector>
 
+#include "apps/etcd/access.hpp"
 #include "apps/etcd/http_call.hpp"
 #include "apps/etcd/transport_limits.hpp"
 #include "synod/base/chrono.hpp"
@@ -29,6 +30,7 @@ struct transport_context {
 
   router paths;
   transport_limits limits;
+  request_rules rules;
   transport_counters counters;
   transport_time now;
   transport_time::duration backlog_read_time{};  ///< of all connections, in this turn
@@ -74,6 +76,8 @@ class http_session {
   std::optional<transport_time> incomplete_since() const { return incomplete_since_; }
   /// How the client violated the protocol, if it did.
   std::string const& violation() const { return violation_; }
+
+  client_info client;
 
  protected:
   /// The call may have output, have been aborted, or want input.

@@ -67,6 +67,9 @@ void serve_import(member& node, pb::ImportRequest const& request, rpc_ptr const&
 void add_import(routes& to, member& node) {
   to.add_unary<pb::ImportRequest>("/synod.Migration/Import", {"/synod/import"},
                                   std::bind_front(serve_import, std::ref(node)));
+  to.reserve_last<pb::ImportRequest>([](auto const& request) {
+    return " step=" + std::string{pb::ImportRequest::Step_Name(request.step())};
+  });
 }
 
 }  // namespace synod_etcd

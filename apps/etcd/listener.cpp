@@ -25,6 +25,7 @@ class listener::state final : public connection_owner, public std::enable_shared
         context_(std::move(served), options_.limits),
         acceptors_(std::move(acceptors)),
         timer_(loop) {
+    context_.rules = options_.rules;
     context_.make_room = [this](http_session const& asking, std::size_t size) {
       return make_room(asking, size);
     };
@@ -41,6 +42,9 @@ class listener::state final : public connection_owner, public std::enable_shared
       if (http_session* const session = each->session()) session->close_leader_streams();
     }
   }
+  void close_connections() {
+    for (auto const& each : connections_) each->close();
+  }
   void drain() {
     acceptors_.clear();
     for (auto const& each : connections_) each->drain();
@@ -53,7 +57,7 @@ class listener::state final : public connection_owner, public std::enable_shared
     if (std::exchange(is_stopped_, true)) return;
     acceptors_.clear();
     timer_.cancel();
-    for (auto const& each : connections_) each->close();
+    close_connections();
     turn();
   }
   transport_counters const& counters() const { return context_.counters; }
@@ -235,6 +239,7 @@ listener::listener(boost::asio::io_context& loop,
 listener::~listener() { stop(); }
 void listener::start() { state_->start(); }
 void listener::set_has_leader(bool has_leader) { state_->set_has_leader(has_leader); }
+void listener::close_connections() { state_->close_connections(); }
 void listener::drain() { state_->drain(); }
 bool listener::is_drained() const { return state_->is_drained(); }
 void listener::stop() { state_->stop(); }

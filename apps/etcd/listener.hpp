@@ -9,6 +9,7 @@
 #include <string_view>
 #include <vector>
 
+#include "apps/etcd/access.hpp"
 #include "apps/etcd/router.hpp"
 #include "apps/etcd/rpc.hpp"
 #include "apps/etcd/transport_limits.hpp"
@@ -26,6 +27,7 @@ struct listener_options {
   bool requires_client_certificate = true;
   /// Receives one line per incident. `topic` is one of a few literals, for rate limiting.
   std::function<void(std::string_view topic, std::string_view text)> warn{};
+  request_rules rules{};
 };
 
 /// Must be destroyed before the loop and before whatever the handlers refer to.
@@ -42,6 +44,7 @@ class listener {
   /// While false, calls that require a leader are rejected, and such streams are closed.
   /// Initially true.
   void set_has_leader(bool has_leader);
+  void close_connections();
   /// Stops accepting, sends GOAWAY, and closes streams as Unavailable. Unary calls complete.
   void drain();
   /// After `drain`: whether every response has been sent.

@@ -42,6 +42,32 @@ listening_sockets listen_on(std::vector<listen_url> const& urls,
   return all;
 }
 
+// The monitoring pages show only totals, so any authentication of the node's clients covers them.
+void require_protection(etcd_options const& options, std::vector<listen_url> const& client_urls,
+                        synod_daemon::node_process& process) {
+  for (listen_url const& each : client_urls) {
+    if (!each.uses_tls || !options.has_rules)
+      process.require_trust("--listen", each.at, "https with " + options.rules_flag);
+  }
+  for (listen_url const& each : options.setup.metrics_urls) {
+    if (!options.has_rules)
+      process.require_trust("--listen-metrics-urls", each.at, options.rules_flag);
+  }
+}
+
+std::vector<std::string> host_names(etcd_options const& options,
+                                    std::vector<listen_url> const& client_urls) {
+  std::vector<std::string> names = options.hosts;
+  for (listen_url const& each : client_urls) names.push_back(each.at.host);
+  names.push_back(options.own_address().host);
+  std::string const& urls = options.advertised_url;
+  for (std::size_t at = 0; (at = urls.find("//", at)) != urls.npos;) {
+    at += 2;
+    names.push_back(urls.substr(at, urls.find(':', at) - at));
+  }
+  return names;
+}
+
 listener_options listener_options_of(etcd_options const& options,
                                      synod_daemon::node_process& process,
                                      synod::adapters::encryption* tls,
@@ -76,6 +102,7 @@ void serve_clients(etcd_options const& options, synod_daemon::node_process& proc
   auto* const tls = own_tls ? own_tls.get() : process.tls();
   auto client_urls = setup.client_urls;
   if (client_urls.empty()) client_urls.push_back({options.listen, options.has_client_tls()});
+  require_protection(options, client_urls, process);
   auto sockets = listen_on(client_urls, process);
   auto metrics_sockets = listen_on(setup.metrics_urls, process);
   auto& acceptors = sockets.acceptors;
@@ -97,8 +124,15 @@ void serve_clients(etcd_options const& options, synod_daemon::node_process& proc
   add_monitoring(served, self, [&] { return metrics(); });
   start_auto_compaction(self, options.history);
 
-  listener clients{process.loop(), std::move(acceptors), std::move(served),
-                   listener_options_of(options, process, tls, sockets)};
+  listener_options for_clients = listener_options_of(options, process, tls, sockets);
+  synod_daemon::client_access const access = process.access(options.has_rules);
+  for_clients.rules = {access.requirement,
+                       [&](auto const& who, std::string const& action) {
+                         return access.authorize(process.out(), who, action);
+                       },
+                       host_names(options, client_urls)};
+  listener clients{process.loop(), std::move(acceptors), std::move(served), std::move(for_clients)};
+  process.on_blocked([&] { clients.close_connections(); });
   metrics = [&] { return program_metrics(self, clients); };
   routes monitored;
   add_monitoring(monitored, self, [&] { return metrics(); });

@@ -194,11 +194,21 @@ void add_maintenance(routes& to, local_member& self) {
   to.add_unary<pb::StatusRequest>(service + "Status", {"/maintenance/status"},
                                   bound(report_status));
   to.add_unary<pb::AlarmRequest>(service + "Alarm", {"/maintenance/alarm"}, bound(handle_alarm));
+  to.reserve_last<pb::AlarmRequest>([](auto const& request) -> std::optional<std::string> {
+    if (request.action() == pb::AlarmRequest::GET) return std::nullopt;
+    return request.action() == pb::AlarmRequest::ACTIVATE ? " active=1" : " active=0";
+  });
   to.add_unary<pb::DefragmentRequest>(service + "Defragment", {"/maintenance/defragment"},
                                       bound(defragment));
+  to.reserve_last<pb::DefragmentRequest>([](auto const&) { return ""; });
   to.add_unary<pb::MoveLeaderRequest>(service + "MoveLeader", {"/maintenance/transfer-leadership"},
                                       bound(move_leader));
+  to.reserve_last<pb::MoveLeaderRequest>(
+      [](auto const& request) { return " node=" + std::to_string(request.targetid()); });
   to.add_unary<pb::BackupRequest>("/synod.Admin/Backup", {"/synod/backup"}, bound(take_backup));
+  to.reserve_last<pb::BackupRequest>([](auto const& request) {
+    return synod::adapters::detail::audit_field("name", request.name());
+  });
 }
 
 }  // namespace synod_etcd

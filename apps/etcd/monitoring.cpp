@@ -23,6 +23,8 @@ bool has_parameter(std::string const& query, std::string const& parameter) {
 // Passes `then` the reason why the node cannot serve, or an empty string.
 void check_health(local_member& self, std::string const& query,
                   std::function<void(std::string const&)> const& then) {
+  if (self.node().unready() == synod::adapters::detail::lacks_rules_text)
+    return then("CLIENT CERTIFICATES REQUIRED");
   for (auto const& each : active_alarms(self)) {
     std::string const name{pb::AlarmType_Name(each.alarm())};
     if (!has_parameter(query, "exclude=" + name)) return then("ALARM " + name);

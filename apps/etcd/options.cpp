@@ -78,6 +78,17 @@ void describe_limits(synod_daemon::node_flags& flags, etcd_options& o) {
   flags.shares_memory("--max-response-mib", s.max_response_mib, {8U << 20, 20}, 1U << 20);
 }
 
+std::string read_authentication(bool is_asked_for, etcd_options& into) {
+  // As in etcd, an authority for clients makes their certificates mandatory.
+  into.requires_client_certificate =
+      into.setup.client_tls ? !into.setup.client_tls->authorities.empty() : is_asked_for;
+  into.rules_flag = "client certificates (--trusted-ca-file, or the --tls options)";
+  into.has_rules = into.has_client_tls() && into.requires_client_certificate;
+  return into.has_rules || into.administrators.empty()
+             ? ""
+             : "--administrator: needs " + into.rules_flag;
+}
+
 /// `existing` never bootstraps: an empty directory needs another member to join.
 std::string join_existing(etcd_options& options) {
   if (options.setup.existing_by.empty() || options.recovers()) return "";
@@ -129,6 +140,8 @@ std::optional<synod_daemon::exit_code> parse_options(int count, char const* cons
   flags.text("--min-revision", min_revision, "NUMBER",
              "advance a lower revision to this one before serving clients; "
              "keeps the keys, but discards the cluster's history");
+  flags.texts("--host-whitelist", into.hosts, "NAME,...",
+              "further names under which the JSON gateway serves without TLS; * for any");
   describe_limits(flags, into);
   flags.number("--client-timeout-ms", client_timeout_ms, 10, 86'400'000,
                "disconnect a client that stalls in a handshake or request");
@@ -142,14 +155,13 @@ std::optional<synod_daemon::exit_code> parse_options(int count, char const* cons
         if (!read_revision(min_revision, into.min_revision))
           return synod_daemon::text_of("--min-revision: expected a number up to ",
                                        max_imported_revision);
+        if (std::string wrong = read_authentication(certificates == "true", into); !wrong.empty())
+          return wrong;
         if (std::string wrong = join_existing(into); !wrong.empty()) return wrong;
         return read_retention(mode, kept, into.history);
       });
 
   into.cluster += cluster_suffix;
-  // As in etcd, an authority for clients makes their certificates mandatory.
-  into.requires_client_certificate =
-      into.setup.client_tls ? !into.setup.client_tls->authorities.empty() : certificates == "true";
   if (!into.setup.advertised_urls.empty()) into.advertised_url = into.setup.advertised_urls;
   into.settings.request_timeout_ms = into.request_timeout_ms;
   into.transport.max_message_bytes = std::size_t{into.settings.max_request_bytes} + (512u << 10);

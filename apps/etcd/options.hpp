@@ -20,6 +20,7 @@ struct etcd_options : synod_daemon::node_options {
   std::int64_t min_revision = 0;
   std::string advertised_url;
   bool requires_client_certificate = true;
+  std::vector<std::string> hosts;  ///< --host-whitelist
   etcd_setup setup;
 
   bool has_client_tls() const {

@@ -37,6 +37,10 @@ void request_head::add_field(std::string_view name, std::string_view value) {
     target = value;
   } else if (name == ":method") {
     verb = value;
+  } else if (name == "host" || name == ":authority") {
+    host = value;
+  } else if (name == "origin") {
+    origin = value;
   } else if (name == "content-type") {
     is_grpc = value.substr(0, value.find_first_of("+;")) == "application/grpc";
   } else if (name == "grpc-timeout") {
@@ -49,7 +53,8 @@ void request_head::add_field(std::string_view name, std::string_view value) {
 }
 
 void request_head::clear() {
-  for (std::string* const each : {&verb, &target, &timeout, &compression}) each->clear();
+  for (std::string* const each : {&verb, &target, &timeout, &compression, &host}) each->clear();
+  origin.reset();
   is_grpc = requires_leader = uses_chunks = false;
 }
 

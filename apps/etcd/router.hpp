@@ -23,6 +23,8 @@ struct request_head {
   std::string target;
   std::string timeout;
   std::string compression;
+  std::string host;
+  std::optional<std::string> origin;
   bool is_grpc = false;
   bool requires_leader = false;
   bool uses_chunks = false;  ///< for a streamed response

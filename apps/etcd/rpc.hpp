@@ -27,6 +27,7 @@ enum class status_code : std::uint8_t {
   invalid_argument = 3,
   deadline_exceeded = 4,
   not_found = 5,
+  permission_denied = 7,
   resource_exhausted = 8,
   failed_precondition = 9,
   out_of_range = 11,
@@ -100,6 +101,8 @@ struct method {
   bool may_write = false;  ///< its calls wait for their connection's `write_window`
   bool may_wait =
       false;  ///< without a time limit, so the end of an HTTP/1 client's input cancels it
+  /// Set if the method is administrative. Returns nothing for a request that anyone may make.
+  std::function<std::optional<std::string>(message const&)> audit_fields{};
 };
 
 struct page_response {
@@ -128,6 +131,13 @@ struct routes {
   void add_write(std::string path, std::vector<std::string> json_paths, Handler handler) {
     add_unary<Request>(std::move(path), std::move(json_paths), std::move(handler));
     methods.back().may_write = true;
+  }
+  /// Reserves the last method for administrators. See `method::audit_fields`.
+  template <class Request>
+  void reserve_last(auto fields) {
+    methods.back().audit_fields = [fields](message const& request) -> std::optional<std::string> {
+      return fields(static_cast<Request const&>(request));
+    };
   }
 };
 

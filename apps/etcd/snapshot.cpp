@@ -152,6 +152,7 @@ void add_snapshot(routes& to, local_member& self) {
        .open_stream = [&self, count = std::make_shared<std::uint64_t>()](rpc_ptr const& call) {
          return std::make_shared<snapshot_stream>(self, call, ++*count, count);
        }});
+  to.reserve_last<pb::SnapshotRequest>([](auto const&) { return ""; });
 }
 
 }  // namespace synod_etcd

@@ -53,6 +53,7 @@ void describe(CLI::App& line, proxy_options& o) {
           "--status", [&o](std::string const& text) { o.status = address_of("--status", text); },
           "address for the status page and Prometheus metrics")
       ->type_name("HOST:PORT");
+  line.add_flag("--trusted-network", o.trusts_network, "allow a --status that is not on loopback");
   line.add_flag("--tcp", o.tcp, "relay TCP connections instead of HTTP requests");
   tool::add_choice(line, "--policy", o.by, "load balancing policy",
                    {std::begin(policies), std::end(policies)});
@@ -133,7 +134,8 @@ int serve(proxy_options options) {
     log_line("backend " + one.name + (one.is_down ? " is ejected" : " is back"));
   };
   all.names().log = log_line;
-  auto const status = options.status ? serve_status(all, *options.status) : nullptr;
+  auto const status =
+      options.status ? serve_status(all, *options.status, options.trusts_network) : nullptr;
   signal_handlers signals{all, status.get()};
   std::cout << "synod-proxy: listens on " << to_text(peer_address{options.listen.host, all.port()});
   if (status) {

@@ -17,6 +17,7 @@ using synod::adapters::peer_address;
 struct proxy_options {
   peer_address listen{"127.0.0.1", 8080};
   std::optional<peer_address> status;
+  bool trusts_network = false;
   std::vector<peer_address> backends;
   bool tcp = false;
   policy by = policy::least_request;

@@ -9,6 +9,7 @@
 #include <string>
 #include <vector>
 
+#include "synod/adapters/asio/detail/loopback_check.hpp"
 #include "synod/service/detail/metrics_writer.hpp"
 
 namespace synod_proxy {
@@ -117,11 +118,18 @@ std::string metrics(proxy const& about) {
 
 }  // namespace
 
-std::shared_ptr<status_pages> serve_status(proxy const& about, peer_address const& where) {
+std::shared_ptr<status_pages> serve_status(proxy const& about, peer_address const& where,
+                                           bool trusts_network) {
   auto pages = std::make_shared<status_pages>(
       about.behind.loop, status_pages::host{.metrics = [&about] { return metrics(about); },
                                             .unready = [] { return std::string{}; },
                                             .page = [&about] { return status_page(about); }});
+  if (!trusts_network && !synod::adapters::detail::is_loopback(about.behind.loop, where)) {
+    throw std::runtime_error{"--status: " + to_text(where) +
+                             " is not a loopback address, and would show the backends to anyone "
+                             "who reaches it. Use loopback, or pass --trusted-network"};
+  }
+  if (!trusts_network) pages->require_host(where.host);
   if (auto const wrong = pages->listen(where)) throw std::runtime_error{*wrong};
   pages->begin();
   return pages;

@@ -13,6 +13,7 @@ using synod::adapters::status_pages;
 
 /// Answers `/` with a page that renews itself every second, and `/metrics`, on a port of its own.
 /// Throws where it cannot listen.
-std::shared_ptr<status_pages> serve_status(proxy const& about, peer_address const& where);
+std::shared_ptr<status_pages> serve_status(proxy const& about, peer_address const& where,
+                                           bool trusts_network);
 
 }  // namespace synod_proxy

@@ -35,8 +35,13 @@ std::string text_of_endpoint(asio::ip::tcp::endpoint const& where) {
 }  // namespace
 
 clients::clients(asio::io_context& loop, client_limits const& limits, event_log& out,
-                 synod::adapters::encryption* tls, users* who)
-    : limits_(limits), out_(out), tls_(tls), users_(who), sweeper_(loop) {
+                 synod::adapters::encryption* tls, users* who, synod_daemon::client_access access)
+    : limits_(limits),
+      out_(out),
+      tls_(tls),
+      users_(who),
+      access_(std::move(access)),
+      sweeper_(loop) {
   limits_.batch.is_protocol_9 = true;
   limits_.batch.response_mib = limits_.response_mib;
 }
@@ -161,12 +166,44 @@ void clients::sweep() {
     auto const now = clock::now();
     for (std::size_t i = 0; i < seats_.size(); ++i) {
       if (auto const who = seats_[i].who) who->expire(now);
+      if (auto const who = seats_[i].who) close_if_withdrawn(*who);
     }
     for (std::size_t const index : std::exchange(paused_, {})) accept(index);
     if (users_ != nullptr) users_->refresh();
     turn();
     sweep();
   });
+}
+
+// --- access ---
+
+void clients::close_if_withdrawn(connection& which) {
+  auto why = which.tls() != nullptr ? which.tls()->lost_trust() : std::nullopt;
+  if (!which.user.empty() && users_->hash_of(which.user) != which.user_hash)
+    why = "its user was removed, or has a new password";
+  if (!why) return;
+  out_.info(text_of("client ", which.from(), " disconnected: ", *why));
+  which.drop();
+}
+
+void clients::close_all() {
+  for (std::size_t i = 0; i < seats_.size(); ++i) {
+    if (auto const who = seats_[i].who) who->drop();
+  }
+}
+
+std::string clients::authorize(connection const& from, argument_list words) {
+  using synod::adapters::detail::audit_field;
+  for (std::string_view const name : {"nodes", "remove", "transfer", "backup", "snapshot"}) {
+    if (!same_word(words[1], name) || (name == "nodes" && words.size() == 2)) continue;
+    std::vector<std::string> names{from.user};
+    if (users_ == nullptr) names = tls_ != nullptr ? from.tls()->peer_names() : decltype(names){};
+    std::string const why = access_.authorize(
+        out_, {std::move(names), from.from()},
+        text_of("synod.", name, words.size() > 2 ? audit_field("argument", words[2]) : ""));
+    return why.empty() ? why : "NOPERM " + why;
+  }
+  return {};
 }
 
 // --- memory ---
@@ -233,6 +270,12 @@ void clients::execute(connection& from, std::vector<std::string_view> const& wor
     count_protocol_error(from, "it speaks HTTP");
     return from.close_when_answered();
   }
+  if (access_.blocks_clients()) {
+    from.reply([](reply_writer& r) {
+      r.error("DENIED the cluster requires --users, and this node has none");
+    });
+    return from.close_when_answered();
+  }
   if (is_stranger(from) && (info == nullptr || !is_for_strangers(*info))) {
     return from.reply([](reply_writer& r) { r.error("NOAUTH Authentication required."); });
   }
@@ -240,6 +283,10 @@ void clients::execute(connection& from, std::vector<std::string_view> const& wor
   from.last_command = info->name;
   if (!info->takes(words.size())) return from.transaction.reject_arity(from, *info);
   if (from.transaction.takes(*info)) return from.transaction.execute(*this, from, *info, words);
+  if (info->what == verb::synod) {
+    if (std::string const why = authorize(from, words); !why.empty())
+      return from.reply([&](reply_writer& r) { r.error(why); });
+  }
   if (is_own_command(*info, words)) {
     return run_own_command(*this, from, *info, words);
   }
@@ -259,6 +306,7 @@ std::string clients::log_in(connection& which, std::string_view name, std::strin
       users_->check(name, password, synod::from_chrono(std::chrono::steady_clock::now()));
   if (said == users::verdict::right) {
     which.user = name;
+    which.user_hash = users_->hash_of(name);
     return {};
   }
   if (said == users::verdict::busy) return "ERR too many authentication attempts: try again later";
@@ -290,9 +338,7 @@ void clients::on_end(synod::service_error const* failed) noexcept {
   acceptors_.clear();
   sweeper_.cancel();
   on_turn();
-  for (std::size_t i = 0; i < seats_.size(); ++i) {
-    if (auto const who = seats_[i].who) who->drop();
-  }
+  close_all();
   ended_(failed);
 }
 

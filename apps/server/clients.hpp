@@ -16,6 +16,7 @@
 #include <utility>
 #include <vector>
 
+#include "apps/daemon/client_access.hpp"
 #include "apps/daemon/listening.hpp"
 #include "apps/server/connection.hpp"
 #include "apps/server/log.hpp"
@@ -45,7 +46,8 @@ class clients final : private synod::adapters::loop_caller {
   /// `tls` outlives the clients; none: they are plain.
   /// `who`: outlives them too; none: everybody may ask.
   clients(boost::asio::io_context& loop, client_limits const& limits, event_log& out,
-          synod::adapters::encryption* tls = nullptr, users* who = nullptr);
+          synod::adapters::encryption* tls = nullptr, users* who = nullptr,
+          synod_daemon::client_access access = {});
 
   /// Begins to take connections. When the service has stopped, what
   /// is left is answered, all connections end, and `ended` is called, with the reason where it has
@@ -55,6 +57,8 @@ class clients final : private synod::adapters::loop_caller {
   /// Takes no more connections and requests, and stops the service when all is answered and
   /// another node leads, at the latest after `longest`.
   void drain(std::chrono::milliseconds longest);
+
+  void close_all();
 
   // For the connections.
   client_limits const& limits() const noexcept { return limits_; }
@@ -109,6 +113,9 @@ class clients final : private synod::adapters::loop_caller {
   void accept(std::size_t index);
   void admit(boost::asio::ip::tcp::socket socket);
   void sweep();
+  void close_if_withdrawn(connection& which);
+  /// Returns the error, if any.
+  std::string authorize(connection const& from, argument_list words);
   bool is_drained() const;
 
   struct seat {
@@ -121,6 +128,7 @@ class clients final : private synod::adapters::loop_caller {
   event_log& out_;
   synod::adapters::encryption* tls_;
   users* users_;
+  synod_daemon::client_access access_;
   node node_;
   acceptor_list acceptors_;
   std::vector<std::size_t> paused_;  // acceptors that wait for the next sweep

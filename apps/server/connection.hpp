@@ -119,7 +119,10 @@ class connection : public std::enable_shared_from_this<connection> {
   std::uint64_t id() const noexcept { return id_; }
   std::string const& from() const noexcept { return from_; }
   std::string name;
-  std::string user;  ///< who has said the password; empty: nobody
+  std::string user;       ///< who has said the password; empty: nobody
+  std::string user_hash;  ///< of that password
+  /// Null without TLS.
+  synod::adapters::encrypted_stream* tls() const noexcept { return tls_.get(); }
   client_transaction transaction;
   std::string library;
   std::string library_version;

@@ -92,13 +92,16 @@ void serve(server_options const& options, node_process& process) {
   client_limits limits = limits_of(options);
   limits.max_clients = process.max_clients();
   auto const who = open_users(options, out);
+  if (!options.authenticates())
+    process.require_trust("--listen", options.listen, "--users or the --tls options");
   auto acceptors = listen_for_clients(loop, options.listen);
   process.on_reload([&] {
     out.info(who || process.tls() ? "SIGHUP: reloading"
                                   : "SIGHUP: no users or TLS files to reload");
     if (who) who->reload();
   });
-  clients all{loop, limits, out, process.tls(), who.get()};
+  clients all{loop, limits, out, process.tls(), who.get(), process.access(options.authenticates())};
+  process.on_blocked([&] { all.close_all(); });
   node behind{options.id, options.cluster, name_of(options.by),
               synod_daemon::text_of_listener(acceptors, options.listen),
               [&] { return process.figures(); }};

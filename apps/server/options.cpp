@@ -2,6 +2,7 @@
 #include "apps/server/options.hpp"
 #include <utility>
 #include "apps/daemon/node_flags.hpp"
+#include "apps/server/users_file.hpp"
 
 namespace synod_server {
 
@@ -15,6 +16,9 @@ void describe(synod_daemon::node_flags& flags, server_options& o) {
   flags.text("--backup-dir", o.backup_dir, "DIR",
              "directory for SYNOD BACKUP, which is disabled without it");
   flags.security_file("--users", o.users, "require AUTH; one NAME:HASH per line");
+  flags.file_check("--check-users", "check such a file, and exit", [](std::string const& file) {
+    return "valid; users: " + std::to_string(parse_users(text::from_file(file)).size());
+  });
   flags.text("--trace", o.trace, "FILE",
              "append the consensus protocol's inputs and outputs, for debugging");
   flags.number(
@@ -56,7 +60,13 @@ parsed_options parse_options(int count, char const* const* words) {
   flags.choice("--platform", platform, {"same", "any"},
                "whether other nodes need this CPU family and C library; scripts rely on that");
   describe(flags, options);
-  if (auto const code = flags.parse(count, words)) return {std::nullopt, *code};
+  auto const check = [&]() -> std::string {
+    options.rules_flag = "--users";
+    options.has_rules = !options.users.empty();
+    if (options.administrators.empty() || options.authenticates()) return "";
+    return "--administrator: needs --users or the --tls options";
+  };
+  if (auto const code = flags.parse(count, words, check)) return {std::nullopt, *code};
   options.mixes_platforms = platform == "any";
   for (protocol const each : {protocol::paxos, protocol::zab}) {
     if (chosen == name_of(each)) options.by = each;

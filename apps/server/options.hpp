@@ -32,6 +32,8 @@ struct server_options : synod_daemon::node_options {
   std::uint32_t max_transaction_mib = 32;
   std::uint32_t max_response_mib = 32;
   batch_limits batch = {};
+
+  bool authenticates() const { return !users.empty() || !certificate.empty(); }
 };
 
 /// What the command line says, or the exit code where there is nothing to do: after --help and

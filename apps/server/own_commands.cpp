@@ -180,7 +180,7 @@ void acl(connection& from, word_list const& words) {
     if (words.size() == 2 && same_word(words[1], "whoami")) {
       r.bulk(from.user.empty() ? "default" : from.user);
     } else {
-      r.error("ERR only ACL WHOAMI is supported: all users have full access");
+      r.error("ERR only ACL WHOAMI is supported: all users may use all keys");
     }
   });
 }

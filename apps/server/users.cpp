@@ -10,7 +10,6 @@
 #include <algorithm>
 #include <cstring>
 
-#include "synod/adapters/detail/posix.hpp"
 #include "synod/service/detail/metrics_writer.hpp"
 
 namespace synod_server {
@@ -37,20 +36,6 @@ users::users(std::string file, event_log& out, std::string& wrong)
   if (RAND_bytes(secret_.data(), static_cast<int>(secret_.size())) != 1) {
     wrong = "the system's random number source failed";
   }
-}
-
-users::file_state users::state() const {
-  struct stat found{};
-  if (stat(file_.c_str(), &found) != 0) return {};
-  auto const modified = synod::adapters::detail::modification_time(found);
-  return {static_cast<long long>(found.st_ino),
-          found.st_size,
-          modified.tv_sec,
-          modified.tv_nsec,
-          found.st_ctime,
-          found.st_mode,
-          found.st_uid,
-          found.st_gid};
 }
 
 // Returns the error, or an empty string.

@@ -15,6 +15,7 @@
 
 #include "apps/server/log.hpp"
 #include "apps/server/users_file.hpp"
+#include "synod/adapters/detail/file_version.hpp"
 #include "synod/base/time.hpp"
 #include "synod/resilience/token_bucket.hpp"
 
@@ -37,6 +38,12 @@ class users {
   /// `busy`: too many passwords were tried of late, by whomever.
   verdict check(std::string_view name, std::string_view password, synod::instant now);
 
+  /// Empty if there is no such user.
+  std::string_view hash_of(std::string_view name) const {
+    auto const found = hashes_.find(name);
+    return found != hashes_.end() ? std::string_view{found->second} : std::string_view{};
+  }
+
   /// Reloads the file if it has changed or if a failed reload is due to be retried.
   void refresh();
   /// Reloads the file and logs the result, even if nothing has changed.
@@ -46,9 +53,8 @@ class users {
 
  private:
   using digest = std::array<unsigned char, 32>;
-  using file_state = std::array<long long, 8>;
 
-  file_state state() const;
+  auto state() const { return synod::adapters::detail::version_of_file(file_); }
   std::string load();
   void load_and_report();
   digest quick(std::string const& hash, std::string_view password) const;
@@ -56,7 +62,7 @@ class users {
   std::string file_;
   event_log& log_;
   bool is_pipe_;  // readable only once
-  file_state read_at_{};
+  synod::adapters::detail::file_version read_at_{};
   password_hashes hashes_;
   std::map<std::string, digest, std::less<>> verified_;  // by user name
   std::string failure_;  // of the last reload; empty if it succeeded

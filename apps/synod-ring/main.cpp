@@ -24,7 +24,7 @@ constexpr char about[] =
 struct wishes {
   std::string nodes;
   std::string keys;
-  bool exact_keys = false;
+  tool::key_syntax syntax = tool::key_syntax::text;
   answer_form form;
 
   shares_pictures shares;
@@ -49,8 +49,7 @@ void answer(CLI::App const& command_line, wishes const& wanted) {
     return read_nodes(tool::open_input(file), warn);
   };
   auto const read_keys = [&] {
-    auto const syntax = wanted.exact_keys ? tool::key_syntax::exact : tool::key_syntax::text;
-    return tool::key_list{tool::open_input(wanted.keys), syntax, warn};
+    return tool::key_list{tool::open_input(wanted.keys), wanted.syntax, warn};
   };
   auto const nodes = nodes_in(wanted.nodes);
   if (command_line.got_subcommand("shares")) {
@@ -106,8 +105,14 @@ void describe(CLI::App& all, wishes& wanted) {
       ->check(tool::file_name_error);
   plan.add_option("--svg", wanted.plan.picture, "a bar chart of what moves");
   for (CLI::App* const command : {&owners, &plan}) {
-    command->add_flag("--exact-keys", wanted.exact_keys,
-                      "take each line of the key file byte for byte, without decoding or trimming");
+    auto const add_syntax = [&](char const* name, tool::key_syntax syntax, char const* help) {
+      return command->add_flag_callback(name, [&wanted, syntax] { wanted.syntax = syntax; }, help);
+    };
+    CLI::Option* const exact =
+        add_syntax("--exact-keys", tool::key_syntax::exact,
+                   "take each line of the key file byte for byte, without decoding or trimming");
+    add_syntax("--trim-keys", tool::key_syntax::trimmed, "remove the blanks around each key")
+        ->excludes(exact);
   }
   plan.final_callback([&wanted] { wanted.plan.keys = !wanted.keys.empty(); });
 }

@@ -24,6 +24,7 @@ struct queue_arguments {
   std::uint64_t from = 0;
   std::uint64_t limit = 10;
   std::vector<std::uint64_t> offsets;
+  bool means_all = false;
 
   std::string subject() const {
     return named("topic", topic) + (group.empty() ? "" : ", " + named("group", group));
@@ -157,6 +158,8 @@ void replay(session& in, queue_arguments const& given) {
 }
 
 void discard(session& in, queue_arguments const& given) {
+  if (given.offsets.empty() != given.means_all)
+    throw failure{"queues discard: pass either offsets or --all", 2};
   in.confirm(std::string{"Delete "} + (given.offsets.empty() ? "all" : "these") +
              " dead letters of " + given.subject() + "?");
   in.record({{"discarded", resolve(in, given, true)}});
@@ -207,8 +210,10 @@ void add_queue_commands(CLI::App& line, session& in) {
   CLI::App* const dead = add("dead-letters", "show a group's dead letters", &list_dead_letters);
   add_group(*dead, "GROUP", given->group)->required();
   add_range(dead);
-  for (CLI::App* const each : {add("replay", "return dead letters to their group", &replay),
-                               add("discard", "delete dead letters", &discard)}) {
+  CLI::App* const replaying = add("replay", "return dead letters to their group", &replay);
+  CLI::App* const discarding = add("discard", "delete dead letters", &discard);
+  discarding->add_flag("--all", given->means_all, "instead of offsets");
+  for (CLI::App* const each : {replaying, discarding}) {
     add_group(*each, "GROUP", given->group)->required();
     each->add_option("OFFSET", given->offsets, "only these");
   }

@@ -113,7 +113,7 @@ session::session(CLI::App& line) {
            "CA certificates for verifying the nodes");
   add_duration(line, "--timeout", timeout_, "for each request to the cluster (default 10s)");
   line.add_flag("--json", json_, "print JSON instead of tables");
-  line.add_flag("-y,--yes", yes_, "do not ask before a destructive operation");
+  line.add_flag("-y,--yes", yes_, "confirm a destructive operation; required without a terminal");
 }
 
 void session::on(CLI::App* command, std::function<void()> action) {
@@ -203,7 +203,9 @@ void session::note_lock_wait() const {
 }
 
 void session::confirm(std::string const& question) const {
-  if (yes_ || ::isatty(STDIN_FILENO) == 0) return;
+  if (yes_) return;
+  if (::isatty(STDIN_FILENO) == 0)
+    throw failure{question + " Without a terminal, confirm it with --yes; nothing was changed", 2};
   std::cerr << text::escaped(question) << " [y/N] " << std::flush;
   std::string answer;
   std::getline(std::cin, answer);

@@ -74,7 +74,7 @@ class session {
   static void note(std::string const& line);
   /// Notes it if locks wait after a restore or a recovery.
   void note_lock_wait() const;
-  /// Asks if the standard input is a terminal, unless --yes was given. Throws `failure` on a no.
+  /// Asks, unless --yes was given. Throws `failure` on a no, and without a terminal.
   void confirm(std::string const& question) const;
 
   std::vector<std::string> locked_command;  ///< what `lock` runs

@@ -20,6 +20,7 @@ struct store_arguments {
   std::optional<std::string> value;
   bool is_prefix = false;
   bool is_raw = false;
+  bool means_all = false;
   std::int64_t revision = 0;
   int missing_exit_code = 1;
 
@@ -107,12 +108,17 @@ std::uint64_t erase_in_steps(co::store const& db, co::key_range rest, std::strin
 }
 
 void erase(session& in, store_arguments const& given) {
-  co::store const db{in.cluster()};
   bool const is_all = given.is_prefix && given.key.empty();
+  if (is_all != given.means_all) {
+    throw failure{is_all ? "store delete: the prefix is empty; to delete every key, pass --all"
+                         : "--all: needs an empty --prefix",
+                  2};
+  }
   std::string const subject =
       is_all ? "EVERY key of the store"
              : named(given.is_prefix ? "all keys with the prefix" : "key", given.key);
   in.confirm("Delete " + subject + "?");
+  co::store const db{in.cluster()};
   auto const done = db.erase_range(given.keys());
   in.record({{"deleted", done.status() == synod::call_status::too_many_keys
                              ? erase_in_steps(db, given.keys(), subject)
@@ -167,7 +173,8 @@ void add_store_commands(CLI::App& line, session& in) {
       ->add_option_function<std::string>(
           "VALUE", [given](std::string const& value) { given->value = value; },
           "default: the standard input");
-  add("delete", "delete keys", &erase);
+  add("delete", "delete keys", &erase)
+      ->add_flag("--all", given->means_all, "allow an empty prefix, which deletes every key");
   add("watch", "print a line for each change", &watch)
       ->add_option("--revision", given->revision, "start at this one")
       ->check(CLI::PositiveNumber);

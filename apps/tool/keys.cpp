@@ -20,7 +20,7 @@ bool looks_like_utf16(std::string_view line) {
 }  // namespace
 
 key_list::key_list(text::source input, key_syntax syntax, warning_handler const& warn) {
-  bool const is_text = syntax == key_syntax::text;
+  bool const is_text = syntax != key_syntax::exact;
   text::line_reader lines{std::move(input),
                           {.max_bytes = std::uint64_t{4} << 30,
                            .max_line_bytes = std::size_t{1} << 20,
@@ -29,6 +29,7 @@ key_list::key_list(text::source input, key_syntax syntax, warning_handler const&
                            .require_utf8 = false,
                            .decode = is_text}};
   bool warned = false;
+  std::size_t with_blanks = 0;  // a line; those after the last key do not count
   text::line line;
   auto const here = [&] { return position(lines.name(), line.number); };
   while (lines.next(line)) {
@@ -42,6 +43,13 @@ key_list::key_list(text::source input, key_syntax syntax, warning_handler const&
       if (!std::exchange(warned, true)) warn(here() + ": not UTF-8 text; hashing the raw bytes");
     }
     if (is_text && key.empty() && content_.empty()) continue;
+    if (syntax == key_syntax::text && with_blanks == 0 && key.size() != line.text.size())
+      with_blanks = line.number;
+    if (with_blanks != 0 && !key.empty()) {
+      throw bad_input{position(lines.name(), with_blanks) +
+                      ": the key begins or ends with a blank, which changes its owner; pass "
+                      "--exact-keys to keep blanks, or --trim-keys to remove them"};
+    }
     content_.append(key).push_back('\n');
   }
   while (is_text && content_.ends_with("\n\n")) content_.pop_back();

@@ -11,8 +11,9 @@
 namespace tool {
 
 enum class key_syntax {
-  text,   ///< decoded and trimmed; an empty line is the empty key only between other keys
-  exact,  ///< every line is a key, byte for byte, up to its LF or CRLF
+  text,     ///< decoded; an empty line is the empty key only between other keys; no outer blanks
+  trimmed,  ///< the same, but outer blanks are removed
+  exact,    ///< every line is a key, byte for byte, up to its LF or CRLF
 };
 
 class key_list {

@@ -78,7 +78,8 @@ void start_the_fourth() {
   serve({.id = 4,
          .peers = "1=10.0.0.1:7379,2=10.0.0.2:7379,4=10.0.0.4:7379",
          .data = "/var/lib/counter",
-         .replaces = 3});
+         .replaces = 3,
+         .trusts_network = true});
 }
 // end joins
 

@@ -175,6 +175,18 @@ TEST_CASE("permissions: a range must lie within one prefix") {
   CHECK_FALSE(covers("a/", co::prefix("")));
 }
 
+TEST_CASE("permissions: an exact name covers no other") {
+  auto const covers = [](co::key_range const& keys) {
+    return synod_coordinator::covers({level::read, kind::keys, "a", false},
+                                     {level::read, kind::keys, keys});
+  };
+  CHECK(covers({"a"}));
+  CHECK(covers({"a", std::string{"a\0", 2}}));
+  for (co::key_range const& wider :
+       {co::key_range{"ab"}, co::prefix("a"), co::keys_from("a"), co::prefix("")})
+    CHECK_FALSE(covers(wider));
+}
+
 TEST_CASE("permissions: no call hides a name or another client's lease", "[leases_have_no_owner]") {
   namespace store = co::store_calls;
   permissions rules;

@@ -42,7 +42,7 @@ class Site:
         return node, status
 
     def spawn_synodctl(self, command: str) -> subprocess.Popen[str]:
-        options = ("--json", "--servers", self.servers, "--timeout", TIMEOUT_SECONDS)
+        options = ("--json", "--yes", "--servers", self.servers, "--timeout", TIMEOUT_SECONDS)
         return self.spawn("synodctl", *options, *command.split())
 
     def synodctl(self, command: str) -> str:

@@ -52,7 +52,7 @@ if(TARGET synod-fuzz-redis_batch)
 endif()
 
 if(TARGET synod-fuzz-etcd_transport)
-  foreach(name framing router http_call http_session http1_session http2_session)
+  foreach(name access framing router http_call http_session http1_session http2_session)
     target_sources(synod-fuzz-etcd_transport PRIVATE "${PROJECT_SOURCE_DIR}/apps/etcd/${name}.cpp")
   endforeach()
   target_link_libraries(synod-fuzz-etcd_transport PRIVATE synod-found::nghttp2)

@@ -16,7 +16,7 @@ extern "C" int LLVMFuzzerTestOneInput(std::uint8_t const* data, std::size_t size
     if (rules.for_all.empty() ? rules.by_name.empty() : !has_star) std::abort();
     for (auto const& [name, grants] : rules.by_name) {
       for (app::grant const& each : grants) {
-        bool const is_unlimited = each.prefix.empty() && each.what != app::kind::cluster;
+        bool const is_unlimited = each.name.empty() && each.what != app::kind::cluster;
         if (name.empty() || (is_unlimited && !has_star)) std::abort();
       }
     }

@@ -118,6 +118,7 @@ tests:
       - {series: 'synod_snapshots_failed_total{job="c", instance="a"}', values: 0+1x20}
       - {series: 'synod_certificate_expiry_timestamp_seconds{job="c", instance="a"}', values: 86400x20}
       - {series: 'synod_permissions_last_reload_successful{job="c", instance="a"}', values: 0x20}
+      - {series: 'synod_certificates_last_reload_successful{job="c", instance="a"}', values: 0x20}
       - {series: 'synod_users_last_reload_successful{job="c", instance="a"}', values: 0x20}
     promql_expr_test:
       - expr: ALERTS{alertstate="firing"}
@@ -132,6 +133,7 @@ tests:
           - {labels: 'ALERTS{alertname="SynodSnapshotsFail", alertstate="firing", severity="warning", job="c", instance="a"}', value: 1}
           - {labels: 'ALERTS{alertname="SynodCertificateExpires", alertstate="firing", severity="warning", job="c", instance="a"}', value: 1}
           - {labels: 'ALERTS{alertname="SynodPermissionsFileInvalid", alertstate="firing", severity="warning", job="c", instance="a"}', value: 1}
+          - {labels: 'ALERTS{alertname="SynodTlsFilesInvalid", alertstate="firing", severity="warning", job="c", instance="a"}', value: 1}
           - {labels: 'ALERTS{alertname="SynodUsersFileInvalid", alertstate="firing", severity="warning", job="c", instance="a"}', value: 1}
   - name: a sharded service in trouble
     interval: 1m

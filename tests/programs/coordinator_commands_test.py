@@ -65,9 +65,9 @@ class Data(CoordinatorTest):
             self.ctl("store", "put", key, "secret")
         self.assertEqual([set(row) for row in self.json("store", "list", "c")], [{"key", "revision"}])
         self.ctl("limits", "set", "store.max_keys_per_command", 3)
-        self.assertIn("EVERY key", self.answer(b"n\n", "store", "delete", "--prefix", "", code=1).stderr)
+        self.assertIn("EVERY key", self.answer(b"n\n", "store", "delete", "--prefix", "", "--all", code=1).stderr)
         self.assertEqual(len(self.json("store", "list")), 7)
-        self.assertEqual(self.answer(b"y\n", "store", "delete", "--prefix", "").stdout, "deleted: 7\n")
+        self.assertEqual(self.answer(b"y\n", "store", "delete", "--prefix", "", "--all").stdout, "deleted: 7\n")
         self.assertEqual(self.json("store", "list"), [])
 
     def test_topics_and_groups(self):
@@ -107,7 +107,17 @@ class Data(CoordinatorTest):
         self.addCleanup(os.close, keyboard)
         self.addCleanup(os.close, terminal)
         os.write(keyboard, keys)
-        return self.ctl(*words, stdin=terminal, code=code)
+        return self.ctl(*words, stdin=terminal, code=code, confirms=False)
+
+    def test_a_script_must_give_its_consent(self):
+        self.ctl("store", "put", "k", "v")
+        self.ctl("queues", "produce", "mail", "kept")
+        for words in (("store", "delete", "k"), ("store", "delete", "--prefix", "", "--all"), ("queues", "purge", "mail"),
+                      ("queues", "delete", "mail"), ("queues", "discard", "mail", "g", "--all"), ("members", "drain", 1)):
+            self.assertIn("--yes", self.ctl(*words, code=2, confirms=False).stderr)
+        for words in ("store", "delete", "--prefix", ""), ("queues", "discard", "mail", "g"):
+            self.assertIn("--all", self.ctl(*words, code=2).stderr)
+        self.assertEqual((len(self.json("store", "list")), self.json("queues")[0]["depth"]), (1, 1))
 
     def test_a_terminal_is_asked_first(self):
         self.ctl("queues", "produce", "mail", "one")
@@ -157,7 +167,7 @@ class Cluster(CoordinatorTest):
         nodes = {id: self.start(id=id, peers=(1, 2, 3)) for id in (1, 2, 3)}
         self.ctl("store", "put", "k", "v")
         self.assertEqual(self.json("leader", 3), {"leader": 3})
-        replacing = self.spawn(BIN / "synodctl", "members", "replace", 3, f"4={self.peers[4]}",
+        replacing = self.spawn(BIN / "synodctl", "--yes", "members", "replace", 3, f"4={self.peers[4]}",
                                stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.PIPE)
         self.assertIn("node 4 is joining", replacing.stderr.readline())
         self.start("--join", id=4, peers=(1, 4))

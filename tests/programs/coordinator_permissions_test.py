@@ -68,7 +68,9 @@ class Permissions(CoordinatorTest):
     def test_a_malformed_file_opens_nothing(self):
         malformed = (b"", b"# nothing\n", b"billing write keys\n", b'billing write keys ""\n', b"billing write keys a/ b/\n",
                      b"billing wirte keys *\n", b"billing write key *\n", b"billing write keys a/*/b\n", b'"billing write keys *\n',
-                     b"bill* write keys *\n", b"billing write keys # a/\n", b"billing write keys *\n\xff\n", b"* write cluster\n")
+                     b"bill* write keys *\n", b"billing write keys # a/\n", b"billing write keys *\n\xff\n", b"* write cluster\n",
+                     b"billing,ops write keys *\n", b"billing write keys a/,b/\n", b"CN=billing write keys *\n", b"billing write keys a?\n",
+                     b'billing write keys "a*"\n', b"billing write keys ${TEAM}/\n", b"spiffe://example.org/ write keys *\n")
         for content in malformed[:3]:
             self.file.write_bytes(content)
             failed = self.spawn(BIN / "synod-coordinator", "--listen", self.clients[1], *self.options, stderr=subprocess.PIPE)
@@ -83,6 +85,20 @@ class Permissions(CoordinatorTest):
             self.reload(node, content, "the previous rules stay in use")
         self.assertEqual((self.may_put("a/k"), self.may_put("b/k")), (True, False))
         self.assertIn("\nsynod_permissions_last_reload_successful 0", self.get("/metrics"))
+
+    def test_names_are_exact_unless_written_as_a_prefix(self):
+        self.file.write_text('billing write keys a\nbilling write keys b*\nbilling write keys "c d"*\nbilling write keys "e\\*"\n')
+        self.start(*self.options)
+        allowed = [key for key in ("a", "ab", "a/b", "b", "bc", "c de", "e*", "ef") if self.may_put(key)]
+        self.assertEqual(allowed, ["a", "b", "bc", "c de", "e*"])
+
+    def test_a_file_is_checked_without_a_node(self):
+        for content, code, text in (("billing read keys a\n", 0, "valid"), ("\nbilling read keys\n", 2, "rules:2:")):
+            self.file.write_text(content)
+            checked = self.spawn(BIN / "synod-coordinator", "--check-permissions", "rules", stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
+            self.assertEqual(checked.wait(PATIENCE), code)
+            self.assertIn(text, checked.stdout.read())
+        self.assertFalse((self.folder / "synod-coordinator.data").exists())
 
     def test_files_as_people_save_them(self):
         self.file.write_text("billing read cluster\n")

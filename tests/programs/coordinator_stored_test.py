@@ -69,7 +69,7 @@ class Stored(CoordinatorTest):
         place = PLACES[0]
         self.assertEqual(self.rows(f"queues dead-letters {place} workers", "time cause reason"), [("", self.cause, "")])
         self.ctl("queues", "discard", place, "workers", 1, code=1)
-        self.assertEqual(self.json("queues", "discard", place, "workers"), {"discarded": 1})
+        self.assertEqual(self.json("queues", "discard", place, "workers", "--all"), {"discarded": 1})
         self.assertEqual(self.json("queues", "dead-letters", place, "workers"), [])
         self.assertEqual(self.json("queues", "replay", PLACES[1], "workers", 2, 2), {"replayed": 1})
 

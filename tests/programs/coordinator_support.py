@@ -39,9 +39,10 @@ class CoordinatorTest(unittest.TestCase):
         self.assertIsNone(node.poll(), log.read_text())
         return node
 
-    def ctl(self, *words, code=0, **how):
+    def ctl(self, *words, code=0, confirms=True, **how):
         if "input" not in how:
             how.setdefault("stdin", subprocess.DEVNULL)
+        words = ("--yes", *words) if confirms else words
         done = subprocess.run([BIN / "synodctl", *map(str, words)], cwd=self.folder, env=self.environment,
                               capture_output=True, text=True, timeout=2 * PATIENCE, check=False, **how)
         self.assertEqual(done.returncode, code, done.stdout + done.stderr)

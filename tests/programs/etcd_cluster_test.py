@@ -121,7 +121,7 @@ class Cluster(EtcdTest):
         node.process.send_signal(signal.SIGHUP)
         node.wait_for("SIGHUP")
         self.assertEqual(node.stop(), 0)
-        node.options, node.listen = (), f"0.0.0.0:{node.port}"
+        node.options, node.listen = ("--trusted-network",), f"0.0.0.0:{node.port}"
         node.start()
         self.assertEqual(client_urls(node), urls_of(node))
 

@@ -132,7 +132,7 @@ class Flags(EtcdTest):
         for name in (
             "cert-file key-file trusted-ca-file client-cert-auth auto-tls cipher-suites "
             "peer-cert-file peer-trusted-ca-file peer-client-cert-auth peer-auto-tls "
-            "client-crl-file peer-cert-allowed-cn tls-min-version auth-token config-file"
+            "client-crl-file peer-cert-allowed-cn client-cert-allowed-hostname tls-min-version auth-token config-file"
         ).split():
             with self.subTest(name):
                 self.assert_rejected(self.spawn_alone(f"--{name}=true"), name)

@@ -200,6 +200,9 @@ class MigrationTest(EtcdTest):
         source.call("/auth/enable")
         files = ("--source-cacert=pem", "--source-cert=pem", "--source-key=key")
         self.migrate(url, target, error="CERTIFICATE_VERIFY_FAILED")
+        for options in (files, ("--source-user=root",)):
+            self.migrate(url, target, *options, error="--drop-authentication")
+        files += ("--drop-authentication",)
         self.migrate(
             url, target, *files, "--source-user=nobody", error="authentication failed"
         )

@@ -119,7 +119,12 @@ class KeysAndOptions(ToolCase):
     def test_saved_keys(self) -> None:
         for form, content in saved_forms("#1\n\nü, 😀\n").items():
             with self.subTest(form):
-                self.assertEqual(self.keys(content), ["#1", "", "ü, 😀"])
+                options = ["--trim-keys"] if form == "surrounding blanks" else []
+                self.assertEqual(self.keys(content, *options), ["#1", "", "ü, 😀"])
+
+    def test_a_key_with_outer_blanks_needs_a_choice(self) -> None:
+        for content in (b"a\nb \n", b"a\n\tb\n", b"a\n \nb\n"):
+            self.rejects(":2: the key begins or ends with a blank", "owners", "nodes", self.file(content))
 
     def test_characters_and_line_endings_across_read_boundaries(self) -> None:
         for encoding in ("utf-8", "utf-16"):

@@ -439,7 +439,7 @@ TEST_CASE("retries that the budget denies are counted") {
 TEST_CASE("what the proxy does is told on a port of its own") {
   blunt_server there{last_ok};
   running_proxy one{before({there.port})};
-  auto status = one.ask([](proxy& all) { return serve_status(all, {"127.0.0.1", 0}); });
+  auto status = one.ask([](proxy& all) { return serve_status(all, {"127.0.0.1", 0}, false); });
   ask(one.all.port(), get);
   std::string const text = ask(status->port(), "GET /metrics HTTP/1.1\r\nHost: a\r\n\r\n");
   CHECK(text.find("\nsynod_proxy_requests_total 1\n") != std::string::npos);

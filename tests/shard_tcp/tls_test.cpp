@@ -26,4 +26,15 @@ TEST_CASE("sharded tcp: with TLS, only clients with a certificate are served") {
   CHECK(eventually([&] { return bank[1].metrics().certificate_expires_at != 0; }));
 }
 
+TEST_CASE("sharded tcp: a certificate for another host is no node's") {
+  test::scratch const files;
+  test::authority const authority{files, "ca"};
+  tcp_bank bank;
+  bank.options(1).tls = bank.options(2).tls = authority.sign("node");
+  bank.options(3).tls = authority.sign("web", {.names = "DNS:web"});
+  bank.start_all();
+  CHECK(eventually([&] { return bank.reports("does not name its host 127.0.0.1"); }));
+  CHECK(bank[3].metrics().connected == 0);
+}
+
 }  // namespace shard_tcp

@@ -70,6 +70,8 @@ reasons common_reasons() {
           {"call_timeout", "each call draws its own"},
           {"status", by_driver},
           {"tls", by_driver},
+          {"trusts_network", by_driver},
+          {"status_shows_names", by_driver},
           {"max_client_bytes", "responses are far below its minimum; tests/service_tcp"},
           {"peer_listen", by_driver},
           {"cluster", only_text},
@@ -87,10 +89,10 @@ TEST_CASE("the node simulation draws every option of a plain service", "[sim]") 
                        events, open_log, bootstrap, peer_listen, state_check_percent, quota_bytes,
                        disk_reserve_bytes, max_clients, max_sessions, max_keyed_bytes,
                        snapshot_bytes_per_second, read_lease, administrators, memory_bytes,
-                       max_client_bytes)
+                       max_client_bytes, trusts_network, status_shows_names)
     SYNOD_NOTE_MEMBERS(tuning, drawn.tuning, limits, sessions, max_call_bytes, max_waiting_bytes,
                        heartbeat, answer_timeout, keep_entries, about, reports, more_metrics,
-                       catch_up_bytes, broadcasts_commits, program, platform)
+                       catch_up_bytes, broadcasts_commits, program, platform, synod_access)
     SYNOD_NOTE_MEMBERS(tuning, drawn.tuning.sessions, window, max_sessions, waits_for_session, seed)
   }
   reasons fixed = common_reasons();
@@ -101,6 +103,7 @@ TEST_CASE("the node simulation draws every option of a plain service", "[sim]") 
   service.check(fixed);
   tuning.check({{"limits", "part of the initial state, which the operator varies"},
                 {"sessions", "its members are listed"},
+                {"synod_access", "set by tests/sim/node/access_scripts.hpp"},
                 {"seed", "drawn for each start"},
                 {"waits_for_session", "it gives up exactly-once execution, which is checked"},
                 {"max_call_bytes", "all calls are small"},
@@ -124,7 +127,7 @@ TEST_CASE("the shard simulation draws every option of a sharded service", "[sim]
                        max_moves, max_snapshot_transfers, max_log_bytes, snapshot_in_place_bytes,
                        abandon_after, transactions, awaits_restore, quota_bytes, disk_reserve_bytes,
                        state_check_percent, snapshot_bytes_per_second, administrators, memory_bytes,
-                       max_client_bytes)
+                       max_client_bytes, trusts_network, status_shows_names)
     SYNOD_NOTE_MEMBERS(service, drawn.transactions, max_transactions, max_operations,
                        max_result_bytes, max_images, max_image_bytes, image_ttl)
   }

@@ -43,6 +43,7 @@ struct contents {
   long until = 3600;
   char const* key_usage = nullptr;
   char const* curve = "P-256";
+  char const* names = "IP:127.0.0.1";
 };
 constexpr long day = 86'400;
 constexpr contents for_a_year{nullptr, -7200, 365 * day};
@@ -92,6 +93,7 @@ class authority {
     X509_set_issuer_name(made.get(), X509_get_subject_name(by));
     if (what.use != nullptr) add(made.get(), NID_ext_key_usage, what.use);
     if (what.key_usage != nullptr) add(made.get(), NID_key_usage, what.key_usage);
+    if (what.names != nullptr && !is_authority) add(made.get(), NID_subject_alt_name, what.names);
     if (is_authority) add(made.get(), NID_basic_constraints, "critical,CA:TRUE");
     X509_sign(made.get(), key_.get(), EVP_sha256());
     return made;

@@ -221,7 +221,7 @@ TEST_CASE("a node without TLS among others is told so, and so are they") {
 }
 
 TEST_CASE("new certificates are taken while a service runs, and bad ones are not",
-          "[tls_reads_files_once]") {
+          "[tls_reads_files_once][tls_trusts_for_ever]") {
   scratch const here;
   authority const ca{here, "ca"};
   authority const next{here, "next"};
@@ -247,7 +247,32 @@ TEST_CASE("new certificates are taken while a service runs, and bad ones are not
   client<counter> after{client_of(at.clients, next.sign("eve", {test::client_use}), quiet)};
   CHECK(after.call(add{1}).value() == 3);
   CHECK(at.said.lacks("tls: new certificates are in use") == "");
-  CHECK(before.call(add{1}).value() == 4);  // its connection goes on
+  CHECK(at.said.lacks("'/CN=ann' is rejected") == "");  // its open connection has ended
+  CHECK_FALSE(before.within(milliseconds(100)).call(add{1}).done());
+}
+
+TEST_CASE("with TLS, nobody administers unless named", "[unnamed_clients_administer]") {
+  scratch const here;
+  authority const ca{here, "ca"};
+  one_node at{ca.sign("node-1")};
+  lines quiet;
+  client<counter> outside{client_of(at.clients, ca.sign("ann", {test::client_use}), quiet)};
+  CHECK(outside.call(add{1}).done());
+  CHECK(set_limit(outside, "sessions.max_sessions", 9).status() == call_status::permission_denied);
+}
+
+TEST_CASE("without TLS, a node stays on loopback") {
+  service_options options{.id = 1, .peers = "1=127.0.0.1:0", .data = in_memory, .events = {}};
+  options.*GENERATE(&service_options::clients, &service_options::status,
+                    &service_options::peer_listen) = "0.0.0.0:1";
+  std::string why;
+  try {
+    service<counter> const started{options};
+  } catch (service_error const& failure) {
+    why = failure.what();
+  }
+  for (char const* const part : {"0.0.0.0:1", "`tls`", "`trusts_network`"})
+    CHECK(why.find(part) != why.npos);
 }
 
 TEST_CASE("a node tells when its certificate expires, and is not ready afterwards") {

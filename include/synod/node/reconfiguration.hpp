@@ -171,6 +171,11 @@ class reconfiguration {
     if (std::string const list = text_of_peers(nodes());
         log_.note(synod::detail::nodes_note) != list)
       log_.put_note(synod::detail::nodes_note, list);
+    if (find_node(wanted_, options_.replaces) && find_node(wanted_, options_.self)) {
+      reports_.warn("this node was added without replacing node " +
+                    std::to_string(options_.replaces.value) +
+                    ", which is still a member; remove it");
+    }
     for (peer_location const& given : options_.nodes) {
       peer_location const* const listed = find_node(wanted_, given.node);
       if (listed == nullptr || *listed == given) continue;
@@ -349,6 +354,13 @@ class reconfiguration {
     proposal.entries = 1;
     transport_.sender().send(*leader(), proposal, framed);
   }
+  bool authenticates() const {
+    bool has_tls = false;
+    if constexpr (requires { transport_.options(); })
+      has_tls = transport_.options().encryption != nullptr;
+    return SYNOD_MUTANT(anyone_joins, has_tls || synod::detail::access_changes(log_) % 2 != 0,
+                        false);
+  }
   /// Why it cannot; an empty text: it is in the list; nothing: it is to be.
   std::optional<std::string> reply_to_join(peer_location const& comes, node_id replaces) const {
     if (!leader())
@@ -358,6 +370,8 @@ class reconfiguration {
     }
     if (table_ != nullptr && table_->find(comes.node) != nullptr)
       return "it was removed. Give it another ID, or add its ID to the list of nodes again";
+    if (authenticates() && find_node(options_.nodes, comes.node) == nullptr)
+      return to_text(refused_for(hello_refusal::not_added, comes.node.value, 0));
     if (table_ == nullptr && replica_.machine().protocol() < amended_nodes_version)
       return std::string(not_upgraded);
     if (comes.at.host == "0.0.0.0" || comes.at.host == "::")

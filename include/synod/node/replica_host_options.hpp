@@ -12,6 +12,7 @@
 
 #include "synod/base/abi.hpp"
 #include "synod/base/any_duration.hpp"
+#include "synod/node/detail/access_requirement.hpp"
 #include "synod/node/node_reports.hpp"
 #include "synod/replica/options.hpp"
 #include "synod/service/service_options.hpp"
@@ -37,6 +38,7 @@ struct replica_host_options {
   std::uint64_t snapshot_bytes_per_second = 0;   ///< see `service_options`
   std::size_t least_response_bytes = 0;          ///< of the buffer, if the machine asks for less
   std::string platform = {};                     ///< see `service_tuning`
+  detail::access_requirement* access = nullptr;  ///< likewise
 };
 
 }  // namespace synod::inline SYNOD_ABI::adapters

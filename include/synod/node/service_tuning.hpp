@@ -13,6 +13,7 @@
 #include "synod/base/any_duration.hpp"
 #include "synod/machine/sessions.hpp"
 #include "synod/node/call_limits.hpp"
+#include "synod/node/detail/access_requirement.hpp"
 #include "synod/node/node_reports.hpp"
 #include "synod/service/outstanding_calls.hpp"
 
@@ -44,6 +45,8 @@ struct service_tuning {
   /// For a machine whose results depend on the CPU or the C library: nodes that name different
   /// platforms reject each other. At most 24 characters. Empty: any.
   std::string platform = {};
+  /// For synod's own programs. It outlives the service.
+  adapters::detail::access_requirement* synod_access = nullptr;
 };
 
 }  // namespace synod::inline SYNOD_ABI

@@ -9,7 +9,7 @@
 namespace synod::inline SYNOD_ABI {
 
 constexpr refusal last_value(refusal) { return refusal::overloaded; }
-constexpr forwarded_type last_value(forwarded_type) { return forwarded_type::hand_over; }
+constexpr forwarded_type last_value(forwarded_type) { return forwarded_type::access; }
 
 }  // namespace synod::inline SYNOD_ABI
 

@@ -40,6 +40,7 @@ enum class forwarded_type : std::uint8_t {
   commit_index,
   cancel_query,  ///< from a client; number: of a query that it no longer waits for
   hand_over,     ///< to the leader; number: its successor, or 0 for any
+  access,        ///< from protocol 11 on; see node/detail/plain/peer_access.hpp
 };
 /// Whether this message type is handled by the embedding program. The replica itself ignores it.
 constexpr bool is_between_hosts(forwarded_type type) noexcept {

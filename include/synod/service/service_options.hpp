@@ -83,10 +83,10 @@ struct service_options {
   std::string clients = {};
   /// Where tools may ask over HTTP how this node is: "10.0.0.1:9379". `/metrics` is for Prometheus,
   /// `/readyz` says whether the node knows a leader and has caught up, `/livez` whether it runs.
-  /// `/` is a page for people. Empty: nowhere.
+  /// `/` is a page for people. With `tls`, they show only totals. Empty: nowhere.
   std::string status = {};
   /// `synod::tls` (synod/tls.hpp): nodes and clients show certificates, and nobody else is heard.
-  /// The same on all nodes. Empty: whoever reaches `peers` and `clients` may speak there.
+  /// The same on all nodes. Empty: every address must be on loopback, unless `trusts_network`.
   open_encryption tls = {};
   /// Nodes and clients that say another name are not let in. At most 64 characters.
   std::string cluster = "synod";
@@ -133,14 +133,18 @@ struct service_options {
   /// alone. Its successor waits as long before it serves. Every node's clock must run within 5% of
   /// the true rate (docs/calls.md). 0: off; otherwise 10 ms to 10 s.
   clamped_duration read_lease = duration{};
-  /// With `tls`: the common names or DNS names of the client certificates that may make
-  /// administrative calls (docs/permissions.md). Empty: every client may.
+  /// With `tls`: the names of the client certificates that may make administrative calls
+  /// (docs/permissions.md). Empty: no client may. "*": every client may.
   std::vector<std::string> administrators = {};
   /// The memory that this node may use, at least 128 MiB. It sets a quota, caps the log, and lowers
   /// the limits that have their default values (docs/memory.md). 0: no limit.
   std::uint64_t memory_bytes = 0;
   /// The buffers of all connections to `clients` together; at least 8 MiB.
   std::uint64_t max_client_bytes = std::uint64_t{256} << 20;
+  /// Without `tls`: whoever reaches this node's addresses may read and change everything.
+  bool trusts_network = false;
+  /// With `tls`: whoever reaches `status` may see the names of members, locks, topics and groups.
+  bool status_shows_names = false;
 };
 
 struct client_options {

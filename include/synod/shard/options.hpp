@@ -76,6 +76,8 @@ struct sharded_options {
   /// The shards of this node get equal parts of it.
   std::uint64_t memory_bytes = 0;
   std::uint64_t max_client_bytes = std::uint64_t{256} << 20;
+  bool trusts_network = false;
+  bool status_shows_names = false;
 };
 
 }  // namespace synod::inline SYNOD_ABI

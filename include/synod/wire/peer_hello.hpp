@@ -89,8 +89,16 @@ enum class hello_refusal : std::uint8_t {
   // From `one_history_version` on.
   another_quorum_rule,
   another_platform,
+  not_added,    ///< no administrator has added node `found`
+  not_a_node,   ///< the certificate of node `found` does not name its host, `expected`
+  lacks_rules,  ///< to a client: see `access_requirement`
 };
-constexpr hello_refusal last_value(hello_refusal) { return hello_refusal::another_platform; }
+constexpr hello_refusal last_value(hello_refusal) { return hello_refusal::lacks_rules; }
+
+namespace detail {
+inline constexpr char const* lacks_rules_text =
+    "the cluster requires access rules, and this node has none, so it serves no client";
+}  // namespace detail
 
 /// A refusal as it travels. `found` is what the hello said, `expected` what it had to say; of what,
 /// depends on `why`.
@@ -194,6 +202,15 @@ inline std::string to_text(peer_refusal const& r) {
       return "another platform" + instead +
              ", on which a command could have another result: run all nodes on one, or clear "
              "`platform` if no command depends on it";
+    case hello_refusal::not_added:
+      return "node " + found +
+             " is not known as a member: with authentication, an administrator adds a node before "
+             "it joins";
+    case hello_refusal::not_a_node:
+      return "the certificate of node " + found + " does not name its host " + expected +
+             ": add that to its subjectAltName, or give all nodes `node_names` or "
+             "`peer_authorities`";
+    case hello_refusal::lacks_rules: return detail::lacks_rules_text;
   }
   return "unknown reason";
 }

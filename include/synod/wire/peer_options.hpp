@@ -47,6 +47,8 @@ struct peer_options {
   std::size_t fragment_bytes = std::size_t{16} << 10;
   /// Limits the snapshots sent to each peer. 0: no limit.
   std::uint64_t snapshot_bytes_per_second = 0;
+  /// Without `encryption`, an `asio_transport` listens only on loopback unless this is set.
+  bool trusts_network = false;
 };
 
 /// `errc::ok`, or which option is out of its range.

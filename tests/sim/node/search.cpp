@@ -15,6 +15,7 @@
 
 #include "synod/base/contract.hpp"
 #include "synod/base/mutant.hpp"
+#include "tests/sim/node/access_scripts.hpp"
 #include "tests/sim/node/bootstrap_scripts.hpp"
 #include "tests/sim/node/database_scripts.hpp"
 #include "tests/sim/node/faulty_apply_run.hpp"
@@ -117,6 +118,9 @@ constexpr char const* script_mutants[] = {"reused_ids_lead_early",
                                           "backups_have_no_addresses",
                                           "recoveries_have_no_order",
                                           "new_ids_hide_a_recovery",
+                                          "anyone_joins",
+                                          "peers_keep_their_lists",
+                                          "rules_stay_with_their_node",
                                           "changed_rule_waits_for_nobody",
                                           "successor_ignores_lease",
                                           "zab_awaits_the_unreachable",
@@ -273,7 +277,8 @@ constexpr script_set script_sets[] = {
     {test::lagging_disk_scenarios, 3, 4}, {test::poison_scenarios, 12, 4},
     {test::database_scenarios, 3, 4},     {test::node_scenarios, 24},
     {test::lagging_scenarios, 6},         {test::bootstrap_scenarios, 6},
-    {test::quorum_scenarios, 1},          {test::recovery_scenarios, 60}};
+    {test::access_scenarios, 3},          {test::quorum_scenarios, 1},
+    {test::recovery_scenarios, 60}};
 
 /// Runs the script up to its first failure.
 bool fails(test::node_scenario const& script, script_set const& set) {

@@ -49,7 +49,7 @@ class simulated_service final : public running_service,
         group_.known_calls(), setup_.options.max_clients,
         [](std::string const&, std::string const&) {}, static_cast<query_holder*>(this));
     (void)clients_->network().listen(adapters::detail::read_address("clients", setup_.clients));
-    clients_->set_administrators(setup_.options.administrators);
+    clients_->port().set_administrators(setup_.options);
     clients_->port().set_max_bytes(setup_.options.max_client_bytes);
     clients_->network().start_accepting();
     alarm_.set({});

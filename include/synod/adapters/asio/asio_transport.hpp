@@ -14,6 +14,7 @@
 #include <utility>
 #include <vector>
 
+#include "synod/adapters/asio/detail/loopback_check.hpp"
 #include "synod/adapters/asio/detail/node_runner.hpp"
 #include "synod/base/abi.hpp"
 #include "synod/base/contract.hpp"
@@ -69,8 +70,12 @@ class asio_transport {
   }
 
   /// Binds the address and listens; port 0: one of the system's choice. Resolves a host name while
-  /// the caller waits. Gives what is wrong, in words, and otherwise nothing.
+  /// the caller waits. Gives what is wrong, in words, and otherwise nothing. See
+  /// `peer_options::trusts_network`.
   [[nodiscard]] std::optional<std::string> listen(peer_address const& at) {
+    if (hub_->options().encryption == nullptr && !hub_->options().trusts_network &&
+        !detail::is_loopback(runner_->loop(), at))
+      return detail::open_listener_text(at, "`encryption`");
     return synod::detail::error_text(hub_->listen(at));
   }
   /// The port that is listened on.

@@ -59,9 +59,6 @@ class client_connections : public std::enable_shared_from_this<client_connection
   std::optional<std::string> listen(peer_address const& at) {
     return synod::detail::error_text(table_.network().listen(at));
   }
-  void set_administrators(std::vector<std::string> names) {
-    table_.set_administrators(std::move(names));
-  }
   std::uint16_t port() { return tcp().port(); }
   void begin() { table_.network().start_accepting(); }
   void stop() { table_.stop(); }

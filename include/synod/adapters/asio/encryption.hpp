@@ -35,8 +35,12 @@ class encrypted_stream {
   virtual void send(std::span<std::byte const> said) = 0;
   /// Tells the other side that nothing more comes.
   virtual void end() = 0;
-  /// The common names and DNS names in the other side's certificate, once it is verified.
+  /// The common names, DNS names and URIs in the other side's certificate, once it is verified.
   virtual std::vector<std::string> peer_names() const { return {}; }
+  /// Whether the other side may be the node at this host, which is empty if it is not known.
+  virtual bool is_node_at(std::string const& /*host*/) const { return true; }
+  /// Why the other side is no longer trusted; usually nothing. Call it about once a second.
+  virtual std::optional<std::string> lost_trust() { return std::nullopt; }
 
   byte_buffer to_send;          ///< for the socket, which takes it from the front
   bool is_from_client = false;  ///< set by a node, whose peers go first
@@ -71,6 +75,8 @@ class encryption {
   /// Reloads the settings now, changed or not, and reports the result. On failure it returns false
   /// and the previous settings stay in use.
   virtual bool reload_certificates() { return true; }
+  /// Whether the last reload has failed.
+  virtual bool is_outdated() const noexcept { return false; }
   /// Like `begin(link_side::from_client)`. An implementation may ignore the options.
   virtual std::unique_ptr<encrypted_stream> accept_client(accept_options const&) {
     return begin(link_side::from_client);

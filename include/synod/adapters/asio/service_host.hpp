@@ -78,6 +78,7 @@ class service_host final : public service_node<Machine>,
                }),
         group_(loop, options, tuning, calls_, *this, shell_.tls()) {
     group_.set_call_types(types);
+    shell_.follow(tuning.synod_access);
   }
 
   /// Opens the log and takes part. Throws `service_error`.
@@ -204,9 +205,11 @@ class service_host final : public service_node<Machine>,
     auto const at = detail::read_address("clients", options_.clients);
     if (auto const wrong = clients_->listen(at))
       detail::refuse("clients", *wrong, failure_kind::address);
-    clients_->set_administrators(options_.administrators);
-    clients_->table().port().guard().on_audit = [this](std::string const& line) { inform(line); };
-    clients_->table().port().set_max_bytes(options_.max_client_bytes);
+    detail::client_port& port = clients_->table().port();
+    port.set_administrators(options_);
+    port.follow(tuning_.synod_access);
+    port.guard().on_audit = [this](std::string const& line) { return inform(line), true; };
+    port.set_max_bytes(options_.max_client_bytes);
     clients_->begin();
   }
 
@@ -254,7 +257,8 @@ class service_host final : public service_node<Machine>,
     own.add("backups", "Backups that this node keeps for a download.", download_.is_held() ? 1 : 0);
     auto const members = status().members;
     synod::detail::write_nodes(own, members.size(), detail::down_among(members));
-    return to_text(current_metrics()) + own.take() + detail::metrics_of(machine_report({})) +
+    return to_text(current_metrics()) + own.take() +
+           detail::metrics_of(shell_.for_anyone(machine_report({}))) +
            (tuning_.more_metrics ? tuning_.more_metrics() : "");
   }
   std::string unready() const override { return group_.unready(); }

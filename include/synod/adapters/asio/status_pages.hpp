@@ -49,6 +49,8 @@ class status_pages : public std::enable_shared_from_this<status_pages> {
 
   /// As of `asio_transport::listen`.
   std::optional<std::string> listen(peer_address const& at) { return acceptor_.listen(at); }
+  /// For a loopback address: keeps foreign web pages from reading `/` and `/metrics`.
+  void require_host(std::string name) { required_host_ = std::move(name); }
   std::uint16_t port() const { return acceptor_.port(); }
   void begin() { acceptor_.accept(shared_from_this()); }
   void stop() {
@@ -129,6 +131,9 @@ class status_pages : public std::enable_shared_from_this<status_pages> {
     if (!head.rejection.empty()) return {head.rejection, ""};
     if (head.method != "GET" && head.method != "HEAD") return {"405 Method Not Allowed", ""};
     if (!host_.metrics) return {"503 Service Unavailable", "stopped\n"};
+    if (required_host_ && (head.path == "/metrics" || head.path == "/") &&
+        !detail::names_this_host(head.host, *required_host_))
+      return {"403 Forbidden", "unknown Host: use the address, or declare the network trusted\n"};
     if (head.path == "/metrics") return {"200 OK", host_.metrics()};
     if (head.path == "/" && host_.page) return {"200 OK", host_.page(), "text/html"};
     if (head.path == "/livez") return {"200 OK", "ok\n"};
@@ -139,6 +144,7 @@ class status_pages : public std::enable_shared_from_this<status_pages> {
   }
 
   host host_;
+  std::optional<std::string> required_host_;
   detail::peer_acceptor acceptor_;
   std::vector<request*> open_;  // the oldest first
   report_once reports_;

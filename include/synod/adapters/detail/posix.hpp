@@ -44,8 +44,6 @@ inline void advise_drop_cache(int descriptor) noexcept {
   (void)::posix_fadvise(descriptor, 0, 0, POSIX_FADV_DONTNEED);
 }
 
-inline std::timespec modification_time(struct stat const& file) noexcept { return file.st_mtim; }
-
 /// Two connected close-on-exec stream sockets.
 inline bool open_socket_pair(std::array<int, 2>& ends) noexcept {
   return ::socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends.data()) == 0;
@@ -67,10 +65,6 @@ inline constexpr int direct_io_flag = 0;
 
 inline void advise_read_ahead(int, ::off_t, ::off_t) noexcept {}
 inline void advise_drop_cache(int) noexcept {}
-
-inline std::timespec modification_time(struct stat const& file) noexcept {
-  return file.st_mtimespec;
-}
 
 inline bool open_socket_pair(std::array<int, 2>& ends) noexcept {
   if (::socketpair(AF_UNIX, SOCK_STREAM, 0, ends.data()) != 0) return false;

@@ -30,6 +30,7 @@ struct certificate_files {
   std::string certificate;
   std::string key;
   std::string authorities;
+  std::string peer_authorities = {};
 };
 
 namespace detail {
@@ -86,6 +87,18 @@ inline std::string load_authorities(SSL_CTX* context, std::string const& path) {
   return problem;
 }
 
+// They may be intermediates, whose root is among the authorities.
+inline std::string load_peer_authorities(SSL_CTX* context, std::string const& path,
+                                         std::vector<certificate_ptr>& into) {
+  if (path.empty()) return {};
+  if (auto why = pem_file(path).certificates(into); !why.empty()) return why;
+  for (certificate_ptr const& each : into) {
+    if (X509_STORE_add_cert(SSL_CTX_get_cert_store(context), each.get()) != 1)
+      return openssl_error();
+  }
+  return {};
+}
+
 // OpenSSL loads keys that TLS 1.3 cannot sign with, such as DSA or secp256k1. Responding to a
 // ClientHello in memory reveals them.
 inline std::string try_handshake(SSL_CTX* context) {
@@ -105,8 +118,10 @@ inline std::string try_handshake(SSL_CTX* context) {
 
 /// The context for new connections. Null if the files are unusable; `wrong` then starts with the
 /// member of `certificate_files` that is at fault.
-inline std::shared_ptr<SSL_CTX> read_certificates(certificate_files const& files, bool is_node,
-                                                  std::string& wrong) {
+inline std::shared_ptr<SSL_CTX> read_certificates(
+    certificate_files const& files, bool is_node, std::string& wrong,
+    std::vector<detail::certificate_ptr>* peer_authorities = nullptr) {
+  std::vector<detail::certificate_ptr> unused;
   ERR_clear_error();
   std::shared_ptr<SSL_CTX> context{SSL_CTX_new(TLS_method()), &SSL_CTX_free};
   SSL_CTX* const c = context.get();
@@ -123,6 +138,10 @@ inline std::shared_ptr<SSL_CTX> read_certificates(certificate_files const& files
       passes("certificate", files.certificate, detail::load_chain(c, files.certificate)) &&
       passes("key", files.key, detail::load_key(c, files)) &&
       passes("authorities", files.authorities, detail::load_authorities(c, files.authorities)) &&
+      passes("peer_authorities", files.peer_authorities,
+             detail::load_peer_authorities(
+                 c, files.peer_authorities,
+                 peer_authorities != nullptr ? *peer_authorities : unused)) &&
       passes("certificate", files.certificate, detail::chain_problem(c, is_node)) &&
       passes("key", files.key, detail::try_handshake(c));
   if (is_usable) detail::issue_tickets(c);

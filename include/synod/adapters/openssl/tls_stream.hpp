@@ -26,6 +26,7 @@
 #include "synod/adapters/openssl/certificates.hpp"
 #include "synod/adapters/openssl/detail/certificate_names.hpp"
 #include "synod/adapters/openssl/detail/session_tickets.hpp"
+#include "synod/adapters/openssl/detail/tls_trust.hpp"
 #include "synod/base/abi.hpp"
 #include "synod/base/mutant.hpp"
 #include "synod/wire/peer_hello.hpp"
@@ -90,8 +91,27 @@ class tls_stream final : public encrypted_stream {
     SSL_do_handshake(ssl_.get());
   }
 
-  std::vector<std::string> peer_names() const override {
-    return detail::names_in(is_open_ ? SSL_get_peer_certificate(ssl_.get()) : nullptr);
+  /// Call it before any bytes are received. The trust has this stream's context.
+  void follow(std::shared_ptr<detail::tls_trust const> trust) {
+    trust_ = std::move(trust);
+    withdrawals_ = trust_->withdrawals;
+  }
+
+  std::vector<std::string> peer_names() const override { return detail::names_in(peer()); }
+  bool is_node_at(std::string const& host) const override {
+    return !trust_ || (peer() != nullptr && trust_->is_node_at(peer(), host));
+  }
+  std::optional<std::string> lost_trust() override {
+    std::int64_t const now = std::time(nullptr);
+    if (!trust_ || (withdrawals_ == trust_->withdrawals && now <= trusted_until_) ||
+        peer() == nullptr || SYNOD_MUTANT(tls_trusts_for_ever, false, true))
+      return std::nullopt;
+    // A resumed session has no intermediates. If it needs them, its client makes a full handshake.
+    std::string const why = trust_->problem_with(peer(), SSL_get_peer_cert_chain(ssl_.get()),
+                                                 wants_node_, trusted_until_);
+    if (!why.empty()) return "its certificate '" + name_of(peer()) + "' is now rejected: " + why;
+    withdrawals_ = trust_->withdrawals;
+    return std::nullopt;
   }
 
   std::optional<std::string> receive(std::span<std::byte const> bytes, byte_buffer& said) override {
@@ -105,6 +125,7 @@ class tls_stream final : public encrypted_stream {
       int const done = SSL_do_handshake(ssl_.get());
       if (done != 1) return problem(done);
       is_open_ = true;
+      note_expiry();
     }
     // Not once more in vain.
     while (!arrived_.empty() || SSL_has_pending(ssl_.get()) == 1) {
@@ -126,6 +147,17 @@ class tls_stream final : public encrypted_stream {
   void end() override { SSL_shutdown(ssl_.get()); }
 
  private:
+  /// Null before the handshake, and for a client without a certificate.
+  X509* peer() const {
+    return is_open_ ? SSL_SESSION_get0_peer(SSL_get_session(ssl_.get())) : nullptr;
+  }
+  void note_expiry() {
+    if (SSL_session_reused(ssl_.get()) != 1) {
+      trusted_until_ = detail::session_expiry(ssl_.get());
+    } else {
+      trusted_until_ = saved_ ? saved_->expiry : detail::ticket_expiry(SSL_get_session(ssl_.get()));
+    }
+  }
   /// A session is valid only on a port that makes the same demands on certificates.
   void resume_only(std::string_view kind) {
     SSL_set_session_id_context(ssl_.get(), reinterpret_cast<unsigned char const*>(kind.data()),
@@ -204,7 +236,10 @@ class tls_stream final : public encrypted_stream {
       X509_STORE_CTX_set_error(about, X509_V_ERR_INVALID_PURPOSE);
       why = "is not a node certificate (extendedKeyUsage=serverAuth)";
     } else {
-      return 1;
+      if (is_last && self.wants_node_ && self.trust_)
+        why = self.trust_->node_problem(X509_STORE_CTX_get0_chain(about));
+      if (why.empty()) return 1;
+      X509_STORE_CTX_set_error(about, X509_V_ERR_CERT_REJECTED);
     }
     self.refused_ = "its certificate '" + name_of(shown) + "' is rejected: " + why;
     return 0;
@@ -258,6 +293,9 @@ class tls_stream final : public encrypted_stream {
 
   detail::openssl_ptr<SSL, &SSL_free> ssl_;
   std::shared_ptr<detail::saved_session> saved_;
+  std::shared_ptr<detail::tls_trust const> trust_;
+  std::uint64_t withdrawals_ = 0;       // of `trust_`, when the other side was last verified
+  std::int64_t trusted_until_ = 0;      // in Unix time
   std::span<std::byte const> arrived_;  // not taken yet, of what `receive` was given
   std::string refused_;                 // the other side's certificate, and why
   std::string_view protocols_;

@@ -12,8 +12,10 @@
 #include <vector>
 
 #include "synod/base/abi.hpp"
+#include "synod/base/mutant.hpp"
 #include "synod/base/time.hpp"
 #include "synod/machine/context.hpp"
+#include "synod/service/detail/status_report.hpp"
 #include "synod/wire/detail/single_line.hpp"
 
 namespace synod::inline SYNOD_ABI::adapters::detail {
@@ -36,6 +38,14 @@ struct access_decision {
   std::vector<lease_id> leases{};
   std::string missing{};  ///< what a denied client lacks
 };
+
+/// Whether some clients are no administrators, under `service_options` or `sharded_options`.
+bool restricts_clients(auto const& o) {
+  for (std::string const& name : o.administrators) {
+    if (name == "*") return false;
+  }
+  return SYNOD_MUTANT(unnamed_clients_administer, o.tls != nullptr, !o.administrators.empty());
+}
 
 /// A call is an encoded command or query.
 class access_rules {
@@ -73,6 +83,15 @@ inline std::string audit_field(std::string_view name, std::string_view value) {
   }
   return " " + std::string{name} + "=\"" + single_line(quoted) +
          (value.size() > max_bytes ? "\"..." : "\"");
+}
+
+/// `action` may be followed by fields. `missing` is what a denied client lacks.
+inline std::string audit_line(std::uint64_t unix_ms, client_identity const& who, bool is_allowed,
+                              std::string const& action, std::string const& missing) {
+  return "audit: time=" + synod::detail::status_report::time_text(unix_ms) +
+         audit_field("client", who.names.empty() ? "" : who.names.front()) +
+         " address=" + who.address + (is_allowed ? " access=allowed" : " access=denied") +
+         " action=" + action + (missing.empty() ? "" : audit_field("needs", missing));
 }
 
 }  // namespace synod::inline SYNOD_ABI::adapters::detail

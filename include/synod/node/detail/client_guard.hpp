@@ -25,7 +25,6 @@
 #include "synod/node/detail/node_driver.hpp"
 #include "synod/node/detail/proposal_filter.hpp"
 #include "synod/reflect/fingerprint.hpp"
-#include "synod/service/detail/status_report.hpp"
 
 namespace synod::inline SYNOD_ABI::adapters::detail {
 
@@ -51,15 +50,14 @@ class client_guard {
 
   explicit client_guard(node_driver const& clock) noexcept : clock_(clock) {}
 
-  std::function<void(std::string const&)> on_audit{};
-  /// Empty: every client is one, and nothing is stamped.
+  /// Returns false if the line cannot be written. The action is then denied.
+  std::function<bool(std::string const&)> on_audit{};
   std::vector<std::string> administrators{};
+  /// False: every client is an administrator, and nothing is stamped.
+  bool identifies_callers = false;
   /// Replaces the node's own rules, and outlives its clients.
   access_rules const* policy = nullptr;
-  /// With this, an empty list of administrators means that there are none.
-  bool denies_by_default = false;
 
-  bool identifies_callers() const noexcept { return denies_by_default || !administrators.empty(); }
   std::shared_ptr<client_identity> identify(peer_link const& link) const {
     auto who = std::make_shared<client_identity>();
     who->names = link.names();
@@ -68,7 +66,7 @@ class client_guard {
     std::sort(names.begin(), names.end());
     names.erase(std::unique(names.begin(), names.end()), names.end());
     who->id = fingerprint(names) | caller_bit;
-    who->is_administrator = SYNOD_MUTANT(every_client_administers, !identifies_callers(), true);
+    who->is_administrator = SYNOD_MUTANT(every_client_administers, !identifies_callers, true);
     for (std::string const& name : who->names) {
       for (std::string const& listed : administrators) who->is_administrator |= name == listed;
     }
@@ -78,9 +76,8 @@ class client_guard {
   bool permits_query(access_rules const& own, client_identity& who,
                      std::span<std::byte const> query) const {
     access_decision const decision = rules(own).decide(who, query);
-    if (!decision.is_allowed || decision.is_administrative)
-      audit(who, decision, rules(own).describe(query));
-    return decision.is_allowed;
+    if (decision.is_allowed && !decision.is_administrative) return true;
+    return audit(who, decision, rules(own).describe(query));
   }
 
   /// Responds to the entries that are denied, and to those that their sender must repeat: after a
@@ -90,7 +87,7 @@ class client_guard {
     auto const judge = [&](std::uint32_t offset, std::span<std::byte const> entry) {
       return decide(rules(own), *who, offset, entry, respond);
     };
-    if (identifies_callers() && rules(own).takes_stamps())
+    if (identifies_callers && rules(own).takes_stamps())
       return stamp(who, entries, max_bytes, judge, respond);
     auto const is_denied = [&](std::uint32_t offset, std::span<std::byte const> entry,
                                std::size_t) { return !judge(offset, entry).is_allowed; };
@@ -166,7 +163,7 @@ class client_guard {
     if (auto const request = machine::detail::request_in(entry)) {
       access_decision decision = by.decide(who, request->command);
       if (!decision.is_allowed || decision.is_administrative)
-        audit(who, decision, by.describe(request->command), *request);
+        decision.is_allowed = audit(who, decision, by.describe(request->command), *request);
       if (!decision.is_allowed) {
         detail::reject_entry(offset, *request, machine::session_status::ok, respond,
                              machine::detail::denied_response);
@@ -178,11 +175,12 @@ class client_guard {
     if (!lists && !seals && !has_verb(entry, session_verb::set_limit) &&
         !has_verb(entry, session_verb::nodes) && !has_verb(entry, session_verb::amend_nodes))
       return {true};
-    bool const is_allowed = by.may_manage(who, !lists);
+    bool is_allowed = by.may_manage(who, !lists);
     if (!is_allowed || !lists) {
-      audit(who,
-            {.is_allowed = is_allowed, .missing = is_allowed ? "" : by.missing_to_manage(!lists)},
-            lists ? "list_limits" : change_in(entry));
+      is_allowed = audit(
+          who,
+          {.is_allowed = is_allowed, .missing = is_allowed ? "" : by.missing_to_manage(!lists)},
+          lists ? "list_limits" : change_in(entry));
     }
     if (!is_allowed) detail::reject_entry(offset, {}, machine::detail::denied_entry, respond);
     return {is_allowed};
@@ -201,21 +199,21 @@ class client_guard {
     return "set_limit" + audit_field("name", text) + " value=" + std::to_string(value);
   }
 
-  void audit(client_identity& who, access_decision const& decision, std::string const& action,
+  /// Returns whether the action may proceed.
+  bool audit(client_identity& who, access_decision const& decision, std::string const& action,
              machine::session_request const& as = {}) const {
-    if (!on_audit) return;
     bool const is_allowed = decision.is_allowed;
+    if (!on_audit) return is_allowed;
     std::string key =
         action + " " + std::to_string(as.session.value) + " " + std::to_string(as.sequence);
     bool const is_repeated = key == who.last_audited && clock_.now() < who.audited_at + seconds(2);
-    who.last_audited = is_allowed ? std::move(key) : "";
+    bool const is_written =
+        (is_allowed && is_repeated) ||
+        on_audit(audit_line(clock_.unix_ms(), who, is_allowed, action, decision.missing));
+    bool const proceeds = is_allowed && is_written;
+    who.last_audited = proceeds ? std::move(key) : "";
     who.audited_at = clock_.now();
-    if (is_allowed && is_repeated) return;
-    on_audit("audit: time=" + synod::detail::status_report::time_text(clock_.unix_ms()) +
-             audit_field("client", who.names.empty() ? "" : who.names.front()) +
-             " address=" + who.address + (is_allowed ? " access=allowed" : " access=denied") +
-             " action=" + action +
-             (decision.missing.empty() ? "" : audit_field("needs", decision.missing)));
+    return proceeds;
   }
 
   node_driver const& clock_;

@@ -17,6 +17,7 @@
 
 #include "synod/base/abi.hpp"
 #include "synod/base/mutant.hpp"
+#include "synod/node/detail/access_requirement.hpp"
 #include "synod/node/detail/client_guard.hpp"
 #include "synod/node/detail/cluster_identity.hpp"
 #include "synod/node/detail/peer_links.hpp"
@@ -79,6 +80,13 @@ class client_port final : private link_protocol {
 
   /// Set it up before any client connects.
   client_guard& guard() noexcept { return guard_; }
+  /// From `service_options` or `sharded_options`.
+  void set_administrators(auto const& options) {
+    guard_.administrators = options.administrators;
+    guard_.identifies_callers = restricts_clients(options);
+  }
+  /// It outlives the port.
+  void follow(access_requirement const* access) noexcept { access_ = access; }
   /// Ends the waiting queries of these clients, which connect and ask again.
   void disconnect_if(std::function<bool(client_identity const&)> const& is_affected) {
     std::vector<std::shared_ptr<peer_link>> chosen;
@@ -135,6 +143,8 @@ class client_port final : private link_protocol {
     if (*wrong) {
       if (std::string const why = codec_.text_of(**wrong); !why.empty()) report(link, why);
       peer_links::reject(link, **wrong);
+    } else if (access_ != nullptr && access_->blocks_clients()) {
+      peer_links::reject(link, {hello_refusal::lacks_rules, {}, {}});
     } else if (link.has_reserved_descriptor) {
       peer_links::reject(link, codec_.refusal_at_limit(no_descriptors));
     } else if (size() >= max_clients_) {
@@ -188,6 +198,7 @@ class client_port final : private link_protocol {
   client_codec& codec_;
   warning_sink warn_;
   client_guard guard_{host_.driver()};
+  access_requirement const* access_ = nullptr;
   report_once reports_;
   client_id next_id_ = first_client_id;
   std::uint64_t rejections_ = 0;

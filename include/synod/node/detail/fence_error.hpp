@@ -34,11 +34,10 @@ inline service_error fence_error(peer_refusal const& cause, bool has_entries) {
                      : "this node holds no entries. Remove its directory and start it again"));
   }
   if (cause.why == hello_refusal::other_founders) {  // from the `recovery_gate`
-    return data(
-        "this node was restored or recovered, but " + printable(cause.found, 512) +
-        ". Keep one side. For this one, stop the other nodes, start this node again, and let "
-        "them join it with empty directories and `joins`; for the other, let this host join "
-        "it in that way");
+    return data("this node was restored or recovered, but " + printable(cause.found, 512) +
+                ". Keep one side. To keep the other, let this host join it with an empty directory "
+                "and `joins`. To keep this one, stop the other nodes, start it again, and let them "
+                "join in that way");
   }
   if (has_entries && synod::detail::is_recovered(cause.expected)) {
     return service_error(

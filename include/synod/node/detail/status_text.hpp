@@ -34,6 +34,12 @@ inline std::string html_text(std::string_view raw) {
   });
 }
 
+/// Leaves totals: the numbers without their labels, and how many rows each table has.
+inline void remove_names(status_report& report) {
+  for (status_report::sample& each : report.samples) each.labels.clear();
+  for (status_report::rows& each : report.tables) each.cells.clear();
+}
+
 inline std::string metrics_of(status_report const& report) {
   struct family {
     std::string_view help;
@@ -91,7 +97,8 @@ inline std::string page_of(status_report const& report, std::string_view cluster
   for (status_report::rows const& table : report.tables) {
     out.append("<h2>").append(table.title).append("</h2>\n");
     if (table.cells.empty()) {
-      out += "<p>None.\n";
+      out += table.total == 0 ? "<p>None.\n"
+                              : "<p>" + std::to_string(table.total) + "; synodctl lists them.\n";
       continue;
     }
     out += "<table><tr>";

@@ -42,6 +42,7 @@ backup_info restore_into(any_log& log, node_id self, std::string_view address,
   log.put_note(protocol_note, info.protocol);
   log.put_note(history_note, std::to_string(info.cluster_id));  // for the ID of its successor
   check(go_on_alone(log, self, address, entropy, next_era));
+  if (backup_requires_rules(log, info.index)) log.put_note(access_note, "1");
   // At a new address it is a copy, which may run beside its source.
   if (!lists_address(log.note(former_nodes_note).value_or(""), address))
     log.put_note(former_nodes_note, "");

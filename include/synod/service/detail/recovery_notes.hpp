@@ -76,12 +76,37 @@ inline bool lists_address(std::string_view list, std::string_view address) {
   return all.find(own + ",") != all.npos || all.find(own + "/") != all.npos;
 }
 
-/// The last entry of a backup, which tells `known_nodes` the addresses of its cluster. It changes
-/// nothing in any release, because the list that it replaces cannot exist.
-inline std::vector<std::byte> framed_addresses(std::string_view list) {
-  constexpr std::string_view no_list = "-";
-  return machine::framed_command(machine::session_amend_nodes{std::as_bytes(std::span{list}),
-                                                              std::as_bytes(std::span{no_list})});
+/// How often the cluster has begun or ceased to require access rules, in decimal. Odd: it does.
+inline constexpr std::string_view access_note = "access rules";
+
+inline std::uint64_t access_changes(any_log const& log) {
+  std::string const text = log.note(access_note).value_or("");
+  std::uint64_t count = 0;
+  (void)std::from_chars(text.data(), text.data() + text.size(), count);
+  return count;
+}
+
+/// Stand for the replaced list in a `backup_trailer`.
+inline constexpr std::string_view open_mark = "-";
+inline constexpr std::string_view rules_mark = "-rules";
+
+/// The last entry of a backup, framed. It has the cluster's addresses for `known_nodes`, and its
+/// `access_note`. It changes nothing in any release, because the list that it replaces cannot
+/// exist.
+inline std::vector<std::byte> backup_trailer(any_log const& log, std::string_view nodes) {
+  std::string_view const mark = access_changes(log) % 2 != 0 ? rules_mark : open_mark;
+  return machine::framed_command(machine::session_amend_nodes{std::as_bytes(std::span{nodes}),
+                                                              std::as_bytes(std::span{mark})});
+}
+/// `last` is the index of the backup that the log was filled from.
+inline bool backup_requires_rules(any_log const& log, log_index last) {
+  bool is_required = false;
+  for_each_logged_command(log, {last.value - 1}, last, [&](std::span<std::byte const> one) {
+    std::string_view const text{reinterpret_cast<char const*>(one.data()), one.size()};
+    is_required = text.starts_with(static_cast<char>(machine::session_verb::amend_nodes)) &&
+                  text.ends_with(rules_mark);
+  });
+  return is_required;
 }
 
 /// Every address that the log knows for the members. An ID may appear with several.

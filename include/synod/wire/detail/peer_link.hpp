@@ -168,6 +168,8 @@ class peer_link {
   virtual bool is_refused_by_tls() const noexcept { return false; }
   /// Those in the other side's certificate.
   virtual std::vector<std::string> names() const { return {}; }
+  /// See `encrypted_stream`.
+  virtual bool is_node_at(std::string const& /*host*/) const { return true; }
   virtual std::shared_ptr<peer_link> shared() = 0;
 
  protected:

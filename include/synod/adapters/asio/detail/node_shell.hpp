@@ -13,11 +13,13 @@
 #include <utility>
 
 #include "synod/adapters/asio/detail/heap_trimmer.hpp"
+#include "synod/adapters/asio/detail/loopback_check.hpp"
 #include "synod/adapters/asio/detail/peer_acceptor.hpp"
 #include "synod/adapters/asio/encryption.hpp"
 #include "synod/adapters/asio/status_pages.hpp"
 #include "synod/base/abi.hpp"
 #include "synod/node/checked_options.hpp"
+#include "synod/node/detail/access_requirement.hpp"
 #include "synod/node/detail/status_text.hpp"
 
 namespace synod::inline SYNOD_ABI::adapters::detail {
@@ -46,7 +48,18 @@ class node_shell {
         status_address_(options.status),
         warn_(std::move(warn)),
         tls_(detail::open(options.tls, true, warn_)),
-        trimmer_(options.memory_bytes != 0 ? keep_heap_trimmed(loop) : nullptr) {}
+        trimmer_(options.memory_bytes != 0 ? keep_heap_trimmed(loop) : nullptr),
+        client_address_(options.clients),
+        trusts_network_(options.trusts_network),
+        shows_names_(options.status_shows_names) {}
+
+  /// It outlives the shell.
+  void follow(access_requirement const* access) noexcept { access_ = access; }
+  /// What the status port may show of it.
+  status_report for_anyone(status_report all) const {
+    if (hides_names()) remove_names(all);
+    return all;
+  }
 
   /// Null without TLS.
   std::shared_ptr<encryption> const& tls() const noexcept { return tls_; }
@@ -54,6 +67,11 @@ class node_shell {
   /// Call it before the directory records the node's ID: a wrong one usually shows as another
   /// node's address.
   void probe(peer_address const& own, char const* option) const {
+    require_protection(option, own);
+    if (!client_address_.empty())
+      require_protection("clients", read_address("clients", client_address_));
+    if (!status_address_.empty())
+      require_protection("status", read_address("status", status_address_));
     if (auto const why = peer_acceptor{loop_}.listen(own))
       refuse(option, *why, failure_kind::address);
   }
@@ -62,15 +80,17 @@ class node_shell {
   void listen(status_source const& node) {
     if (status_address_.empty()) return;
     auto const page = [this, &node] {
-      return page_of(node.tables(), cluster_, id_, node.unready());
+      return page_of(for_anyone(node.tables()), cluster_, id_, node.unready());
     };
     pages_ = std::make_shared<status_pages>(
-        loop_, status_pages::host{.metrics = [&node] { return node.prometheus_text(); },
-                                  .unready = [&node] { return node.unready(); },
-                                  .page = page,
-                                  .warn = warn_});
-    if (auto const why = pages_->listen(read_address("status", status_address_)))
-      refuse("status", *why, failure_kind::address);
+        loop_, status_pages::host{
+                   .metrics = [this, &node] { return node.prometheus_text() + own_metrics(); },
+                   .unready = [&node] { return node.unready(); },
+                   .page = page,
+                   .warn = warn_});
+    peer_address const at = read_address("status", status_address_);
+    if (!trusts_network_ && !hides_names() && is_loopback(loop_, at)) pages_->require_host(at.host);
+    if (auto const why = pages_->listen(at)) refuse("status", *why, failure_kind::address);
   }
   void start() {
     if (pages_) pages_->begin();
@@ -81,6 +101,23 @@ class node_shell {
   }
 
  private:
+  void require_protection(char const* option, peer_address const& at) const {
+    if (!tls_ && !trusts_network_ && !is_loopback(loop_, at))
+      refuse(option, open_listener_text(at, "`tls`"));
+  }
+  std::string own_metrics() const {
+    metrics_writer out;
+    if (tls_) {
+      out.add("certificates_last_reload_successful",
+              "0 while the TLS files are unusable and the previous ones apply.",
+              tls_->is_outdated() ? 0U : 1U);
+    }
+    return out.take();
+  }
+  bool hides_names() const noexcept {
+    return !shows_names_ && (tls_ || (access_ != nullptr && access_->is_required));
+  }
+
   boost::asio::io_context& loop_;
   std::string cluster_;
   std::uint64_t id_;
@@ -89,6 +126,10 @@ class node_shell {
   std::shared_ptr<encryption> tls_;
   std::shared_ptr<void> trimmer_;  // otherwise the heap is the program's business
   std::shared_ptr<status_pages> pages_;
+  std::string client_address_;
+  access_requirement const* access_ = nullptr;
+  bool trusts_network_;
+  bool shows_names_;
 };
 
 }  // namespace synod::inline SYNOD_ABI::adapters::detail

@@ -65,6 +65,10 @@ class peer_connection final : public peer_link,
     return tls_ ? tls_->peer_names() : std::vector<std::string>{};
   }
 
+  bool is_node_at(std::string const& host) const override {
+    return !tls_ || tls_->is_node_at(host);
+  }
+
   /// Begins to read, and to count the time until both sides know each other.
   void begin() {
     watch(options_.hello_timeout);
@@ -328,6 +332,7 @@ class peer_connection final : public peer_link,
     if (!refused_.empty()) return end(refused_);
     if (handshake_.is_waiting()) return watch(options_.hello_timeout);
     if (stage != link_stage::open) return owner_.on_late(*this);
+    if (auto const why = tls_ ? tls_->lost_trust() : std::nullopt) return end(*why);
     if (account_ != nullptr && has_stopped_reading()) {
       count_eviction();
       return end("it does not read");

@@ -162,7 +162,7 @@ class sharded_node_host final : public sharded_node_base, private status_source 
     out.add("requests", "Requests that this node is serving.", all.requests);
     out.add("relayed_total", "Requests relayed for clients without a direct connection.",
             all.relayed);
-    return out.take() + node_->metrics() + metrics_of(node_->status());
+    return out.take() + node_->metrics() + metrics_of(shell_.for_anyone(node_->status()));
   }
 
   /// Metrics are computed on demand, because their cost grows with the number of shards.

@@ -23,7 +23,21 @@ struct status_request {
   std::string_view method;
   std::string path;            ///< decoded, without the query
   std::string_view rejection;  ///< the status to respond with; empty: the request is well-formed
+  std::string_view host = {};  ///< the value of that field
 };
+
+/// Whether a `Host` field has this name, `localhost`, a numeric address or nothing. A web page can
+/// make any other name resolve to this machine, and then read the responses.
+inline bool names_this_host(std::string_view field, std::string_view name) {
+  field.remove_prefix(std::min(field.find_first_not_of(" \t"), field.size()));
+  field = field.substr(0, field.find_first_of(": \t"));
+  auto const is = [&](std::string_view other) {
+    return std::equal(field.begin(), field.end(), other.begin(), other.end(),
+                      [](char a, char b) { return (a | 0x20) == (b | 0x20); });
+  };
+  return field.starts_with('[') || field.find_first_not_of("0123456789.") == field.npos ||
+         is("localhost") || is(name);
+}
 
 inline bool is_http_token(std::string_view text) noexcept {
   constexpr std::string_view allowed =
@@ -96,7 +110,10 @@ inline std::optional<status_request> parse_status_request(std::string_view text,
     if (field->empty()) break;
     std::string_view const name = field->substr(0, field->find(':'));
     auto const same_letter = [](char any, char lower) { return (any | 0x20) == lower; };
-    if (name.size() == 4 && std::equal(name.begin(), name.end(), "host", same_letter)) ++hosts;
+    if (name.size() == 4 && std::equal(name.begin(), name.end(), "host", same_letter)) {
+      ++hosts;
+      request.host = field->substr(std::min(field->size(), name.size() + 1));
+    }
     if (name == *field || !is_http_token(name) || hosts > 1) request.rejection = http_bad_request;
   }
   return request;

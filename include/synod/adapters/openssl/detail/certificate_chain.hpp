@@ -15,6 +15,7 @@
 #include <limits>
 #include <new>
 #include <string>
+#include <vector>
 
 #include "synod/adapters/openssl/detail/handles.hpp"
 #include "synod/base/abi.hpp"
@@ -50,6 +51,35 @@ inline std::string validity_error(X509* certificate) {
   std::time_t const now = std::time(nullptr);
   if (to_time(X509_get0_notAfter(certificate)) < now) return "has expired";
   return to_time(X509_get0_notBefore(certificate)) > now ? "is not valid yet" : "";
+}
+
+/// The certificates that the context trusts.
+inline std::vector<certificate_ptr> authorities_of(SSL_CTX* context) {
+  std::vector<certificate_ptr> all;
+  auto const add = [&](X509* one) {
+    if (one == nullptr) return;
+    certificate_ptr& kept = all.emplace_back();
+    X509_up_ref(one);
+    kept.reset(one);
+  };
+#if OPENSSL_VERSION_NUMBER >= 0x30000000L
+  auto* const trusted = X509_STORE_get1_all_certs(SSL_CTX_get_cert_store(context));
+  if (trusted == nullptr) throw std::bad_alloc{};
+  for (int i = 0; i < sk_X509_num(trusted); ++i) add(sk_X509_value(trusted, i));
+  sk_X509_pop_free(trusted, X509_free);
+#else
+  auto* const trusted = X509_STORE_get0_objects(SSL_CTX_get_cert_store(context));
+  for (int i = 0; i < sk_X509_OBJECT_num(trusted); ++i)
+    add(X509_OBJECT_get0_X509(sk_X509_OBJECT_value(trusted, i)));
+#endif
+  return all;
+}
+
+/// The earliest end of a certificate in the chain, or `limit`.
+inline std::int64_t expiry_before(std::int64_t limit, STACK_OF(X509) * chain) {
+  for (int i = 0; i < sk_X509_num(chain); ++i)
+    limit = std::min<std::int64_t>(limit, to_time(X509_get0_notAfter(sk_X509_value(chain, i))));
+  return limit;
 }
 
 struct chain_expiry {

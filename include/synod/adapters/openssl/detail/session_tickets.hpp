@@ -24,10 +24,17 @@ inline constexpr long ticket_seconds = 7L * 86'400;  // the most that TLS 1.3 al
 
 /// After a full handshake: a session ends with the first certificate of the other side.
 inline std::int64_t session_expiry(SSL* ssl) {
-  std::int64_t end = std::int64_t{std::time(nullptr)} + ticket_seconds;
-  STACK_OF(X509)* const chain = SSL_get0_verified_chain(ssl);
-  for (int i = 0; i < sk_X509_num(chain); ++i)
-    end = std::min<std::int64_t>(end, to_time(X509_get0_notAfter(sk_X509_value(chain, i))));
+  return expiry_before(std::int64_t{std::time(nullptr)} + ticket_seconds,
+                       SSL_get0_verified_chain(ssl));
+}
+
+/// The `session_expiry` that a server has put into the session's ticket; 0 without one.
+inline std::int64_t ticket_expiry(SSL_SESSION* session) {
+  void* data = nullptr;
+  std::size_t size = 0;
+  std::int64_t end = 0;
+  if (SSL_SESSION_get0_ticket_appdata(session, &data, &size) == 1 && size == sizeof end)
+    std::memcpy(&end, data, size);
   return end;
 }
 
@@ -47,13 +54,9 @@ inline int on_issue(SSL* ssl, void*) {
 
 inline SSL_TICKET_RETURN on_use(SSL*, SSL_SESSION* session, unsigned char const*, std::size_t,
                                 SSL_TICKET_STATUS status, void*) {
-  void* data = nullptr;
-  std::size_t size = 0;
-  std::int64_t end = 0;
-  if ((status == SSL_TICKET_SUCCESS || status == SSL_TICKET_SUCCESS_RENEW) &&
-      SSL_SESSION_get0_ticket_appdata(session, &data, &size) == 1 && size == sizeof end)
-    std::memcpy(&end, data, size);
-  return std::time(nullptr) < end ? SSL_TICKET_RETURN_USE_RENEW : SSL_TICKET_RETURN_IGNORE_RENEW;
+  bool const is_read = status == SSL_TICKET_SUCCESS || status == SSL_TICKET_SUCCESS_RENEW;
+  return is_read && std::time(nullptr) < ticket_expiry(session) ? SSL_TICKET_RETURN_USE_RENEW
+                                                                : SSL_TICKET_RETURN_IGNORE_RENEW;
 }
 
 /// A port that allows TLS 1.2 turns tickets off, since they would cost that version its forward
@@ -85,18 +88,7 @@ inline bool derive_keys(SSL_CTX* context, std::array<unsigned char, 80>& keys) {
   };
   add(&i2d_PrivateKey, SSL_CTX_get0_privatekey(context));
   add(&i2d_X509, SSL_CTX_get0_certificate(context));
-#if OPENSSL_VERSION_NUMBER >= 0x30000000L
-  auto* const trusted = X509_STORE_get1_all_certs(SSL_CTX_get_cert_store(context));
-  is_good = is_good && trusted != nullptr;
-  for (int i = 0; i < sk_X509_num(trusted); ++i) add(&i2d_X509, sk_X509_value(trusted, i));
-  sk_X509_pop_free(trusted, X509_free);
-#else
-  auto* const trusted = X509_STORE_get0_objects(SSL_CTX_get_cert_store(context));
-  for (int i = 0; i < sk_X509_OBJECT_num(trusted); ++i) {
-    if (X509* const one = X509_OBJECT_get0_X509(sk_X509_OBJECT_value(trusted, i)))
-      add(&i2d_X509, one);
-  }
-#endif
+  for (certificate_ptr const& each : authorities_of(context)) add(&i2d_X509, each.get());
   return is_good && EVP_DigestFinalXOF(hash.get(), keys.data(), keys.size()) == 1;
 }
 

@@ -90,14 +90,14 @@ class backup_barrier final : private reply_handler {
   bool is_final_ = false;
 };
 
-/// The frames of a backup: the log's snapshot, the applied entries after it, and the addresses.
+/// The frames of a backup: the log's snapshot, the applied entries after it, and a trailer.
 class backup_source {
  public:
   backup_source(any_log const& log, service_metrics const& now, node_list const& nodes,
                 std::string const& program, std::uint64_t era_bound = 0)
       : log_(log),
-        addresses_(synod::detail::framed_addresses(
-            SYNOD_MUTANT(backups_have_no_addresses, text_of_peers(nodes), std::string{}))) {
+        trailer_(synod::detail::backup_trailer(
+            log, SYNOD_MUTANT(backups_have_no_addresses, text_of_peers(nodes), std::string{}))) {
     if (auto const snapshot = log.snapshot()) {
       header_.base = snapshot->at;
       header_.snapshot_bytes = snapshot->bytes;
@@ -122,7 +122,7 @@ class backup_source {
     if (offset_ < header_.snapshot_bytes) return snapshot_part();
     if (copied_ < applied_) return entries();
     copied_ = header_.info.index;
-    return encoder_.entries({{copied_, term_}, copied_, entry_kind::payload}, addresses_);
+    return encoder_.entries({{copied_, term_}, copied_, entry_kind::payload}, trailer_);
   }
 
  private:
@@ -156,7 +156,7 @@ class backup_source {
   }
 
   any_log const& log_;
-  std::vector<std::byte> addresses_;
+  std::vector<std::byte> trailer_;
   synod::detail::backup_header header_;
   synod::detail::backup_encoder encoder_;
   std::uint64_t bytes_ = 0;

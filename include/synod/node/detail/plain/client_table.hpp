@@ -114,10 +114,6 @@ class client_table final : private client_codec {
         port_(host, options, max_clients, *this, std::move(warn)) {}
 
   peer_network& network() noexcept { return port_.links().network(); }
-  /// Needs a `holder`.
-  void set_administrators(std::vector<std::string> names) {
-    port_.guard().administrators = std::move(names);
-  }
   client_port& port() noexcept { return port_; }
   client_port const& port() const noexcept { return port_; }
   std::size_t size() const noexcept { return port_.size(); }

@@ -30,6 +30,7 @@
 #include "synod/node/detail/plain/history_claim.hpp"
 #include "synod/node/detail/plain/join_barrier.hpp"
 #include "synod/node/detail/plain/member_registry.hpp"
+#include "synod/node/detail/plain/peer_access.hpp"
 #include "synod/node/detail/plain/probation.hpp"
 #include "synod/node/detail/plain/quorum_hasher.hpp"
 #include "synod/node/detail/plain/recovery_gate.hpp"
@@ -63,6 +64,7 @@ class history_guard {
         probation_(log, history_.disk_of(options.self).has_value(), table.host().now()) {}
 
   void stop() { gate_.stop(); }
+  peer_access& access() noexcept { return access_; }
   std::uint64_t cluster_id() const noexcept { return history_.cluster_id; }
   /// Whether consensus messages may be sent and received.
   bool takes_part() const noexcept {
@@ -173,6 +175,7 @@ class history_guard {
   // --- open links ---
 
   void connected(peer_identity const& peer) {
+    access_.tell(table_, peer.node);
     collect_marks();
     marks_.connected(peer);
     members_.connected(peer, table_.protocol_of(peer.node) >= history_version);
@@ -463,6 +466,7 @@ class history_guard {
   std::function<void(peer_refusal const&)> on_fenced_;
   durable_position recovered_;
   recovery_gate gate_;
+  peer_access access_{options_, log_};
   durable_marks marks_;
   shared_marks shared_;
   std::uint64_t sent_version_ = 0;  // of `shared_`

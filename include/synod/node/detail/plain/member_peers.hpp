@@ -45,6 +45,8 @@ struct member_peers {
     } else if (what.type == forwarded_type::space) {
       member.group_host_.space.receive(from, space_exchange::read(what));
       member.owner_.happened();
+    } else if (what.type == forwarded_type::access) {
+      member.guard_->access().receive(*member.table_, from, what, bytes, member.nodes());
     } else if (what.type == forwarded_type::hand_over) {
       member.hand_over({what.number});
       member.wake();
@@ -76,6 +78,10 @@ struct member_peers {
                                             std::vector<disk_sighting> seen,
                                             std::span<std::byte const> extension) {
     return member.guard_->inspect(hello, std::move(seen), extension);
+  }
+  void on_listed(peer_location const& node) { member.guard_->access().add(*member.table_, node); }
+  std::optional<peer_refusal> check_access(peer_link const& link, node_id node) const {
+    return member.guard_->access().check(link, node);
   }
   bool succeeds(std::span<std::byte const> extension) const {
     return member.guard_->succeeds(extension);

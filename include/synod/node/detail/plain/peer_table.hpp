@@ -75,6 +75,7 @@ class peer_table final : private link_protocol {
   /// One more peer, or another address of one, which is tried in turn with the one before.
   void meet(peer_location const& at) {
     if (at.node == self_.node) return;
+    if constexpr (extends_hello) handler_.on_listed(at);
     auto const [known, is_new] = peers_.try_emplace(at.node);
     std::optional<peer_address> before;
     if (!is_new && !std::exchange(known->second.is_guest, false)) {
@@ -218,8 +219,7 @@ class peer_table final : private link_protocol {
     unmet_alarm_.set(host_.now() + report_once::quiet);
     if (!std::exchange(had_shortage_, false)) handler_.on_unmet(unmet);
   }
-  /// A peer that should dial this node again may have been wiped, or recovered as another cluster.
-  /// It must hear from this one within its `listening_period`.
+  /// A peer that should dial this node again may be a new cluster, in its `listening_period`.
   void greet_absent() {
     for (auto const& [node, each] : peers_) {
       if (!each.last_met || each.is_guest || self_.node < node || is_connected(node)) continue;
@@ -345,11 +345,16 @@ class peer_table final : private link_protocol {
         refused->why = hello_refusal::other_founders;
     }
     if (refused && refused->why != hello_refusal::wrong_direction) return refused;
+    if (auto stranger = check_access(link, hello.from.node)) return stranger;
     if (refused) refused->expected = to_text(links_.address_of(hello.from.node));
     // A node that stops on a wrong disk must hear of it, whichever side has dialed.
     if (refused && !extends_hello) return refused;
     std::optional<peer_refusal> const fault = judge_disks(link, met);
     return fault ? fault : refused;
+  }
+  std::optional<peer_refusal> check_access(peer_link const& link, node_id node) const {
+    if constexpr (extends_hello) return handler_.check_access(link, node);
+    return std::nullopt;
   }
   std::optional<peer_refusal> judge_disks(peer_link const& link, peer const* met) {
     peer_identity const& from = link.hello->from;
@@ -397,14 +402,16 @@ class peer_table final : private link_protocol {
     bool const is_about_itself =
         stops || why->why == hello_refusal::lost_state || why->why == hello_refusal::lost_disk;
     std::string const text = (is_about_itself ? "" : "it rejects this node: ") + to_text(*why);
+    node_id const sender = link.dialled ? *link.dialled : link.hello->from.node;
+    bool const counts = !stops && (node != node_id{} || !check_access(link, sender));
     links_.close(link);
     if (node != node_id{}) expect_absence();
     if (node != node_id{})
       handler_.on_disconnected(node, stops ? parting::goodbye : parting::broken, text);
     if constexpr (extends_hello) {
-      if (!links_.is_stopped() && !stops) handler_.on_rejection(*why, link.dialled.value_or(node));
+      if (!links_.is_stopped() && counts) handler_.on_rejection(*why, link.dialled.value_or(node));
     } else if constexpr (requires { handler_.on_refusal(*why); }) {
-      if (!links_.is_stopped() && !stops) handler_.on_refusal(*why);
+      if (!links_.is_stopped() && counts) handler_.on_refusal(*why);
     }
     if (node == node_id{}) refused(link, *why, text);
     return std::nullopt;

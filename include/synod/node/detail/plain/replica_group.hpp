@@ -20,6 +20,7 @@
 #include "synod/machine/sessions.hpp"
 #include "synod/node/checked_options.hpp"
 #include "synod/node/client_calls.hpp"
+#include "synod/node/detail/access_rules.hpp"
 #include "synod/node/detail/fence_error.hpp"
 #include "synod/node/detail/plain/cluster_member.hpp"
 #include "synod/node/detail/plain/command_admission.hpp"
@@ -145,7 +146,7 @@ class replica_group {
     if constexpr (requires { initial.inner().types(); }) {
       node_.calls = synod::detail::call_catalog{initial.inner().types()};
       node_.own_calls = &calls_;
-      node_.stamps_own_calls = !options_.administrators.empty();
+      node_.stamps_own_calls = restricts_clients(options_);
       synod::detail::command_scope& scope = sessions::history_access::commands(initial);
       scope.is_checked = true;
       any_log& log = node_.group().log();
@@ -197,6 +198,8 @@ class replica_group {
   }
   /// Why `/readyz` fails; empty if it succeeds.
   std::string unready() const {
+    if (tuning_.synod_access != nullptr && tuning_.synod_access->blocks_clients())
+      return lacks_rules_text;
     std::string why = node_.group().disk ? node_.group().disk->unready() : "";
     if (why.empty()) why = node_.unready();
     return why.empty() && is_versioned && !turn_.is_announced() ? "announcing its version" : why;
@@ -237,6 +240,7 @@ class replica_group {
       chosen.heartbeat = duration{options_.election_timeout.ns / 10};
     if (tuning_.about.size() <= max_peer_text) chosen.about = tuning_.about;
     chosen.platform = tuning_.platform;
+    chosen.access = tuning_.synod_access;
     chosen.tls = std::move(tls);
     chosen.replica.max_batch_bytes =
         std::max(tuning_.max_call_bytes, outstanding_calls::batch_bytes) + service_tuning::overhead;

@@ -214,7 +214,9 @@ class node_mesh final : private adapters::detail::link_protocol {
     std::string const text = "it rejects this node: " + refusal_text(*why);
     if (link.raw().established == node_id{} && link.is_open())
       note_rejection(link.raw(), link.peer, text);
+    bool const is_from_node = !check_certificate(link);
     links_.fail(link.raw(), text);
+    if (!is_from_node) return std::nullopt;
     if (why->why == adapters::hello_refusal::another_incarnation && link.peer != node_id{} &&
         why->expected == mesh_protocol) {
       events_.on_fatal(failure_kind::removed, refusal_text(*why));
@@ -244,6 +246,7 @@ class node_mesh final : private adapters::detail::link_protocol {
         events_.on_fatal(failure_kind::data, *why);
       return std::nullopt;
     }
+    if (auto const wrong = check_certificate(link)) return reject(link, *wrong), std::nullopt;
     link.hello = *hello;
     if (was_accepted) link.send_hello(identity_.hello(link.peer));
     link.raw().open();
@@ -254,6 +257,14 @@ class node_mesh final : private adapters::detail::link_protocol {
       link.send_notice(is_older_member ? machines.notice_for_older_member() : machines.notice());
     if (link.peer < identity_.self()) introduce(link);
     return std::nullopt;
+  }
+  /// A node that is not known yet is admitted once another has sent the map that has it.
+  std::optional<adapters::peer_refusal> check_certificate(connection const& link) const {
+    std::string const host = links_.contains(link.peer) ? links_.address_of(link.peer).host : "";
+    if (link.raw().is_node_at(host)) return std::nullopt;
+    using enum adapters::hello_refusal;
+    return mesh_refusal(to_text(adapters::refused_for(host.empty() ? not_added : not_a_node,
+                                                      std::to_string(link.peer.value), host)));
   }
   void introduce(connection& link) {
     link.send_notice(introduction{identity_.ledger(), client_address_,

@@ -57,7 +57,7 @@ class node_network final : private mesh_events, private router_links, private se
   /// After an error, destroy the network.
   maybe_error open(node_addresses const& at) {
     using adapters::detail::blame;
-    server_.stamps_own_calls = !options_.administrators.empty();
+    server_.stamps_own_calls = adapters::detail::restricts_clients(options_);
     if (auto const failed = mesh_.listen(at.listen)) return blame(at.listen_option, *failed);
     if (auto const failed = at.clients ? clients_.listen(*at.clients, options_) : std::nullopt)
       return blame("clients", *failed);

@@ -41,8 +41,8 @@ class shard_clients final : private adapters::detail::client_codec {
                   [this](std::string const& who, std::string const& why) {
                     log_.report("no connection with " + who + ": " + why);
                   });
-    port_->guard().administrators = options.administrators;
-    port_->guard().on_audit = [this](std::string const& line) { log_.report(line); };
+    port_->set_administrators(options);
+    port_->guard().on_audit = [this](std::string const& line) { return log_.report(line), true; };
     server_.guard_by(port_->guard(), identity_.machines().calls());
     port_->set_max_bytes(options.max_client_bytes);
     auto failed = port_->links().network().listen(at);
