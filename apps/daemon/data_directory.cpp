@@ -107,9 +107,8 @@ void leave_alone(node_options const& options, synod::service_options const& serv
   synod::detail::merge_node_lists(addresses, service.peers);
   if (std::string const protocol = log.note(synod::protocol_note).value_or("raft");
       synod::keeps_term_and_vote(protocol)) {
-    auto const tls = adapters::detail::open(service.tls, true, [](std::string_view) {});
     if (auto const wrong =
-            adapters::detail::check_that_none_runs(options.cluster, protocol, addresses, tls.get()))
+            adapters::detail::check_that_none_runs(options.cluster, protocol, addresses, &service))
       throw failure{exit_data, options.data + ": " + wrong->what()};
   }
   std::string const at = to_text(options.own_address());

@@ -93,7 +93,8 @@ void backup_commands::restore() const {
       is_service_ || is_coordinator_ ? synod::service_tuning{}.program : server, era_);
   std::cout << "restored up to index " << info.index.value
             << " as a new cluster. Start it with peers " << ::text::escaped(node_)
-            << " and protocol " << info.protocol << ", then let other nodes join.\n"
+            << " and protocol " << info.protocol
+            << ", then let other nodes join. Restore on no other node.\n"
             << tool::era_report(era_) << '\n';
 }
 

@@ -242,10 +242,11 @@ TEST_CASE("mesh: a member that a new cluster omits stops it, but only at first",
   CHECK(!rig.has_failed(3));
 }
 
-TEST_CASE("mesh: the only initial node listens for an earlier cluster before it serves",
+TEST_CASE("mesh: a new initial node listens for an earlier cluster before it serves",
           "[cluster_of_one_serves_at_once]") {
   net_rig rig{1};
   rig.hosts[1].options.peers = "1=h:11";
+  rig.hosts[1].options.data = "data";
   rig.hosts[1].options.bootstrap = bootstrap_policy::all;
   for (int start = 0; start < 2; ++start) {
     rig.start({1}, seconds(1));

@@ -31,6 +31,18 @@ class bootstrap_scripts : public script_base {
     group_.start(2);
     await("the wiped node to stop", [&] { return group_.slots[1].disk->is_fenced_for_good; });
   }
+  /// Nodes 1 and 2 rebuild the cluster on empty disks, while node 3 is away.
+  void wipe_founder_and_joiner() {
+    grow_from_one_node();
+    for (std::size_t const id : {2U, 3U}) kill(id);
+    wipe({1});
+    install(2, {1, 2}, true).disk->replaces_wiped = true;
+    group_.start(2);
+    await("the second history", [&] { return has_member(2, 2); });
+    group_.slots[2].disk->joins = false;  // so that the oracle lets it stop
+    group_.start(3);
+    await("the joiner to stop", [&] { return group_.slots[2].disk->is_fenced_for_good; });
+  }
   void wipe_and_shorten_peers() {
     bootstrap({1, 2, 3});
     expect_stop_after_wipe({1}, 2);
@@ -120,6 +132,7 @@ inline constexpr node_scenario bootstrap_scenarios[] = {
     {"wiped sole founder", run_bootstrap<&bootstrap_scripts::wipe_sole_founder>},
     {"wiped sole founder in an outage",
      run_bootstrap<&bootstrap_scripts::wipe_sole_founder_in_an_outage>},
+    {"wiped founder and joiner", run_bootstrap<&bootstrap_scripts::wipe_founder_and_joiner>},
     {"wiped node that lists itself", run_bootstrap<&bootstrap_scripts::wipe_and_shorten_peers>},
     {"wiped majority that omits the survivor",
      run_bootstrap<&bootstrap_scripts::wipe_majority_and_omit_survivor>},

@@ -127,11 +127,18 @@ class recovery_mistakes final : private wire_tap {
     record("recovery: beside a running majority");
     std::size_t const forced = start_all_and_stop_one();
     recover_somehow(forced, sim_.one_in(2));
-    if (sim_.one_in(2)) {  // as after the restore of a backup of 0.3.0
+    bool const knows_members = sim_.one_in(2);
+    if (!knows_members) {  // as after the restore of a backup of 0.3.0
       nodes_[forced].disk->store->run_tool(
           [](any_log& log) { (void)adapters::write_note(log, former_nodes_note, ""); });
     }
+    nodes_[forced].options.bootstrap = service_options{}.bootstrap;
+    bool const are_hung = knows_members && sim_.one_in(2);
+    for (std::size_t const id : ids_) {
+      if (are_hung && id != forced) group_.host(id).pause(seconds(6));
+    }
     start(forced);
+    if (are_hung) sim_.run_for(seconds(6));
     hold(seconds(5), 1);
     if (is_up(forced)) sim_.fail("recovery: a forced node runs beside the old majority");
     await_service(forced == ids_[0] ? ids_[1] : ids_[0]);

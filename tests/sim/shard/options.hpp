@@ -60,6 +60,7 @@ inline sharded_options draw_options(detail::node_sim::world& sim, shard_features
   options.max_snapshot_transfers = from_one_to(3);
   if (features.has_background_snapshots) options.snapshot_in_place_bytes = sim.below(600);
   if (features.has_paced_snapshots) options.snapshot_bytes_per_second = 2000 + sim.below(50'000);
+  options.data = "data";  // never opened; a node in memory would not listen at its first start
   if (features.has_quota) options.quota_bytes = 100 + sim.below(3000);
   if (features.checks_state_often) options.state_check_percent = sim.one_in(4) ? 0 : 100;
   if (options.snapshot_entries % 3 == 0) {  // their entries are then stamped

@@ -59,11 +59,10 @@ inline void collect_recovery_report(service_options const& options, std::string 
 /// it fails while another node of the cluster runs.
 inline void apply_recovery_plan(service_options const& options, std::string const& path) {
   auto const plan = adapters::detail::read_recovery_file<adapters::detail::survivor_plan>(path);
-  auto const tls = adapters::detail::open(options.tls, true, [](std::string_view) {});
   detail::with_survivor_log(options, [&](auto& survivor, any_log& log) {
     return survivor.apply(plan, [&](std::string const& addresses) {
       return adapters::detail::check_that_none_runs(
-          options.cluster, log.note(protocol_note).value_or("raft"), addresses, tls.get());
+          options.cluster, log.note(protocol_note).value_or("raft"), addresses, &options);
     });
   });
 }

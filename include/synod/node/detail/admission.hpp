@@ -30,8 +30,8 @@ namespace synod::inline SYNOD_ABI::adapters::detail {
 /// of an abandoned cluster cannot stop it.
 inline constexpr duration bootstrap_probation = minutes(10);
 
-/// A new cluster of one has nobody to ask. It serves only after this time, in which every running
-/// node that has a member at its address dials it.
+/// A new cluster of one, or of shards, needs no election timeout. So it serves only after this
+/// time, in which every running node that has a member at its address dials it.
 inline duration listening_period(peer_options const& links) noexcept {
   duration const pause = links.longest_pause;
   return {pause.ns + pause.ns / 2};

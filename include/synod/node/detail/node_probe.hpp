@@ -52,9 +52,15 @@ inline std::vector<peer_location> probe_targets(std::string_view lists) {
 }
 
 /// Why a node that runs stands in the way of a recovery.
-inline std::string danger_of(probe_result const& other) {
+inline std::string danger_of(probe_result const& other, bool is_for_tool = false) {
   std::string const who =
       "node " + std::to_string(other.target.node.value) + " at " + to_text(other.target.at);
+  if (other.found == probe_result::state::unknown) {
+    return who +
+           " accepts connections but gives no response. It may be hung, or differ in its use "
+           "of TLS, and a recovery would lose its writes. Stop it; if it is no node, " +
+           (is_for_tool ? "pass --offline" : "set bootstrap to majority for one start");
+  }
   if (synod::detail::is_recovered(other.founders)) {
     return who +
            " runs the result of another restore or recovery, and two clusters would grant "

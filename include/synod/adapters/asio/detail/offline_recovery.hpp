@@ -16,7 +16,6 @@
 #include <cstdio>
 #include <filesystem>
 #include <memory>
-#include <optional>
 #include <span>
 #include <string>
 #include <system_error>
@@ -25,24 +24,25 @@
 
 #include "synod/adapters/asio/detail/node_runner.hpp"
 #include "synod/base/abi.hpp"
+#include "synod/node/checked_options.hpp"
 #include "synod/node/detail/node_probe.hpp"
 #include "synod/node/detail/recovery_file.hpp"
 
 namespace synod::inline SYNOD_ABI::adapters::detail {
 
 /// Blocks for a few seconds at most. Fails if a node of the cluster runs at one of `addresses`,
-/// which are lists of nodes. `tls` is empty for a tool, which does not know the nodes' setting; it
-/// must then assume that whatever accepts a connection is a node.
+/// which are lists of nodes, or may do so. `node` is null for a tool, which has no certificates.
 inline maybe_error check_that_none_runs(std::string const& cluster, std::string const& protocol,
                                         std::string const& addresses,
-                                        std::optional<encryption*> tls = {}) {
+                                        service_options const* node = nullptr) {
+  auto const tls = node != nullptr ? open(node->tls, true, [](std::string_view) {}) : nullptr;
   std::vector<peer_location> const targets = probe_targets(addresses);
   std::size_t missing = targets.size();
   probe_result worst;
   boost::asio::io_context loop;
   auto const runner = std::make_shared<node_runner>(loop);
   peer_options options;
-  options.encryption = tls.value_or(nullptr);
+  options.encryption = tls.get();
   node_probe probe{
       runner->node(), options, cluster, protocol, targets, [&](probe_result const& one) {
         if (one.found >= worst.found && one.found != probe_result::state::joining &&
@@ -52,14 +52,9 @@ inline maybe_error check_that_none_runs(std::string const& cluster, std::string 
         return false;
       }};
   if (missing != 0) loop.run_for(std::chrono::seconds{10});
-  if (worst.found == probe_result::state::unknown && !tls) {
-    return service_error{
-        "something accepts connections at " + to_text(worst.target.at) + ". It may be node " +
-            std::to_string(worst.target.node.value) +
-            " with TLS, whose writes a recovery would lose. Stop it; if it is no node, pass "
-            "--offline",
-        failure_kind::data};
-  }
+  if (worst.found == probe_result::state::unknown &&
+      (node == nullptr || node->bootstrap != bootstrap_policy::majority))
+    return service_error{danger_of(worst, node == nullptr), failure_kind::data};
   if (worst.found != probe_result::state::running) return std::nullopt;
   bool const serves = worst.has_leader || synod::detail::is_recovered(worst.founders);
   return service_error{

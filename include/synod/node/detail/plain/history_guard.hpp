@@ -61,7 +61,7 @@ class history_guard {
             [this](peer_refusal const& why) { fence(why, ""); }, std::move(on_open)),
         rule_(hasher_of(std::type_identity<typename Replica::core_type>{}), options.self, log),
         missing_(missing_members()),
-        probation_(log, history_.disk_of(options.self).has_value(), table.host().now()) {}
+        probation_(log, table.host().now()) {}
 
   void stop() { gate_.stop(); }
   peer_access& access() noexcept { return access_; }
@@ -134,7 +134,14 @@ class history_guard {
     auto const known = claim->history.disk_of(options_.self).value_or(claim->receiver.incarnation);
     if (is_fenced_ || hello.to != options_.self || known == 0 || known == log_.incarnation())
       return;
-    if (probation_.holds() && find_node(options_.nodes, hello.from.node) == nullptr) {
+    // An initial member compares its disk with the others' in `inspect`.
+    bool const is_initial = history_.disk_of(options_.self) == log_.incarnation();
+    if (probation_.holds() &&
+        (is_initial ? find_node(options_.nodes, hello.from.node) == nullptr
+                    : SYNOD_MUTANT(joiners_outlast_survivors, !is_newcomer(), false))) {
+      options_.reports(report_level::warning,
+                       "node " + std::to_string(hello.from.node.value) +
+                           " of an earlier cluster runs, and knows another disk under this ID");
       abandon_history(refused_for(hello_refusal::another_incarnation, log_.incarnation(), known));
     } else if (is_sole_member(log_) && is_later_recovery(log_, hello.from.founders)) {
       fence({hello_refusal::other_members, {}, hello.from.founders}, "");

@@ -52,14 +52,16 @@ class recovery_gate {
                 any_log& log, std::span<std::byte const> in_snapshot,
                 std::function<void(peer_refusal const&)> on_conflict, std::function<void()> on_open)
       : log_(log),
+        reports_(options.reports),
+        is_impatient_(options.bootstrap == bootstrap_policy::majority),
         on_conflict_(std::move(on_conflict)),
         on_open_(std::move(on_open)),
         listening_ends_(host, [this] { is_listening_ = false, open_if_clear(); }) {
     std::string const state = log.note(synod::detail::awaits_peers_note).value_or("");
     is_recovered_ = !state.empty() && members_in(log) == std::to_string(options.self.value);
     if (!state.empty() && !is_recovered_) log.put_note(synod::detail::awaits_peers_note, "");
-    bool const is_founder = options.nodes.size() == 1 && !options.joins && is_unused(log) &&
-                            options.bootstrap != bootstrap_policy::majority;
+    bool const is_founder =
+        options.nodes.size() == 1 && !options.joins && is_unused(log) && !is_impatient_;
     peer_address const& own = find_node(options.nodes, options.self)->at;
     is_listening_ = SYNOD_MUTANT(cluster_of_one_serves_at_once, own.port != 0, false) &&
                     (is_recovered_ ? state == synod::detail::never_served : is_founder);
@@ -79,7 +81,10 @@ class recovery_gate {
   /// While it is not open.
   std::string unready() const {
     if (!is_recovered_) return std::string{listening_text};
-    if (awaited_.empty()) return "recovered: checking that no former member runs";
+    if (awaited_.empty()) {
+      return "recovered: checking that no former member runs" +
+             (silent_.empty() ? "" : "; " + silent_);
+    }
     return "recovered as a cluster of one, which waits for node " + list_of(awaited_) +
            " to join: start each as a joining node with an empty directory, or remove it from this "
            "node's peers";
@@ -153,6 +158,14 @@ class recovery_gate {
       return false;
     }
     bool const has_responded = other.found == state::running || other.found == state::joining;
+    if (other.found == state::unknown && !is_impatient_ &&
+        SYNOD_MUTANT(silent_members_count_as_absent, true, false)) {
+      std::string const before = std::exchange(silent_, danger_of(other));
+      if (before.empty()) reports_(report_level::warning, "recovered, but " + silent_);
+      erase(unchecked_, other.target.at);
+      unchecked_.push_back(other.target);
+      return true;
+    }
     erase(unchecked_, other.target.at);
     if (has_responded) erase(awaited_, other.target.at);
     open_if_clear();
@@ -160,6 +173,9 @@ class recovery_gate {
   }
 
   any_log& log_;
+  reporter const& reports_;
+  bool is_impatient_;
+  std::string silent_;  // about the last address that accepted a connection and gave no response
   std::function<void(peer_refusal const&)> on_conflict_;
   std::function<void()> on_open_;
   alarm_queue::alarm listening_ends_;

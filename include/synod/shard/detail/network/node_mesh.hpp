@@ -24,7 +24,7 @@ class mesh_events {
  public:
   /// A peer of this cluster has sent an encoded map, which may be empty.
   virtual std::optional<error> on_encoded_map(byte_view) = 0;
-  /// The only initial node may serve.
+  /// The `listening_period` has ended.
   virtual void on_listened() = 0;
   virtual void on_up(node_id, std::string const& client_address) = 0;
   virtual void on_down(node_id) = 0;

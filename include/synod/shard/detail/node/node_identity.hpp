@@ -106,16 +106,17 @@ class node_identity {
   std::string obstacle() const {
     if (!map_) return "waiting to be added";
     if (!needs_all()) return "waiting for more of the initial nodes";
-    if (is_listening()) return std::string{adapters::detail::listening_text};
     adapters::node_list missing;
     for (node_id const node : ledger().initial_nodes) {
       if (!ledger().disks.contains(node)) missing.push_back({node, {}});
     }
-    return adapters::detail::bootstrap_wait_text(missing);
+    return missing.empty() ? std::string{adapters::detail::listening_text}
+                           : adapters::detail::bootstrap_wait_text(missing);
   }
-  /// Whether this is the only initial node, in its `listening_period`. Nobody can dial port 0.
+  /// Whether this is a new initial node, in its `listening_period`. Nobody can dial port 0.
   bool is_listening() const {
-    return needs_all() && !is_bootstrapped_ && !has_listened_ && first_map_->nodes.size() == 1 &&
+    return needs_all() && !is_bootstrapped_ && !has_listened_ &&
+           adapters::detail::is_directory(options_.data) &&
            SYNOD_MUTANT(cluster_of_one_serves_at_once,
                         !first_map_->nodes[0].address.ends_with(":0"), false);
   }
