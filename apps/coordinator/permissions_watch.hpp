@@ -23,7 +23,8 @@ class permissions_watch {
     if (loaded_ != version{}) wait();  // a pipe can be read only once
   }
 
-  void reload() {
+  /// A retry on the same file logs only a new failure.
+  void reload(bool is_retry = false) {
     loaded_ = seen_ = current();
     try {
       if (loaded_ == version{}) throw text::read_error{file_ + ": is missing, or not a file"};
@@ -31,7 +32,7 @@ class permissions_watch {
       out_.info("new permissions are in use");
       failure_.clear();
     } catch (text::read_error const& wrong) {
-      if (std::exchange(failure_, wrong.what()) != wrong.what())
+      if (std::exchange(failure_, wrong.what()) != wrong.what() || !is_retry)
         out_.error("--permissions " + failure_ + "; the previous rules stay in use");
     }
   }
@@ -53,7 +54,7 @@ class permissions_watch {
     timer_.async_wait([this](boost::system::error_code stopped) {
       if (stopped) return;
       version const before = std::exchange(seen_, current());
-      if (seen_ == before && (seen_ != loaded_ || !failure_.empty())) reload();
+      if (seen_ == before && (seen_ != loaded_ || !failure_.empty())) reload(seen_ == loaded_);
       wait();
     });
   }

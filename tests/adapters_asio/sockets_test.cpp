@@ -110,8 +110,12 @@ TEST_CASE_METHOD(two_hosts, "a listener binds every usable address of its name")
     net::peer_acceptor acceptor{io};
     CHECK(acceptor.listen(by_name[1].at).value_or("").find("in use") != std::string::npos);
   }
+  CHECK(peers::node(io, identity(2), by_name, second).wrong.value_or("").find("not a loopback") !=
+        std::string::npos);
+  auto trusting = peers::quick();
+  trusting.trusts_network = true;
   peers::node const one(io, identity(1), where, first);
-  peers::node const two(io, identity(2), by_name, second);
+  peers::node const two(io, identity(2), by_name, second, trusting);
   CHECK(connects());
 }
 #endif

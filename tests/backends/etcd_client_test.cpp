@@ -277,7 +277,7 @@ TEST_CASE("etcd_client verifies the server and presents its certificate") {
   synod::test::scratch const files;
   synod::test::authority const ours{files, "ours"};
   synod::test::authority const foreign{files, "foreign"};
-  auto const server = ours.sign("localhost");
+  auto const server = ours.sign("localhost", {.names = nullptr});
   auto const mine = foreign.sign("client");
   etcd_cluster servers{1,
                        {"--cert-file=" + server.certificate, "--key-file=" + server.key,

@@ -157,7 +157,7 @@ TEST_CASE("redis: no error repeats the password") {
 TEST_CASE("redis: TLS verifies the server and presents a certificate") {
   scratch const files;
   authority const ours{files, "ours"}, foreign{files, "foreign"};
-  auto const theirs = ours.sign("localhost");
+  auto const theirs = ours.sign("localhost", {.names = nullptr});
   auto const mine = ours.sign("client");
   std::uint16_t const port = free_port();
   redis_server const server{{"--tls-port", std::to_string(port), "--tls-cert-file",

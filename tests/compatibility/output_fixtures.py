@@ -112,7 +112,7 @@ def coordinator(site: Site) -> Outputs:
         "queues-replay": "queues replay log workers",
         "queues-produce": "queues produce log body",
         "queues-purge": "queues purge log",
-        "queues-discard": "queues discard log/retried workers",
+        "queues-discard": "queues discard log/retried workers 1",
         "queues-configure": "queues configure log --backoff 2s",
         "queues-create-group": "queues create-group log/later other",
         "queues-delete-group": "queues delete-group log/later other",

@@ -94,7 +94,10 @@ class frame_summary {
     show("cluster-id", 8);
     show("upgraded", 1);
     show("has-entries", 1);
-    for (char const* name : {"your-disk", "your-boot", "your-term", "your-index"}) show(name, 8);
+    // A mark of no boot names only the stored disk, which gives a release nothing to compare.
+    std::uint64_t const disk = number(8), boot = number(8);
+    add("your-disk=" + std::to_string(boot == 0 ? 0 : disk) + " your-boot=" + std::to_string(boot));
+    for (char const* name : {"your-term", "your-index"}) show(name, 8);
     for (auto disks = number(1); disks > 0; --disks) show("node", 8), show("disk", 8);
     add("founders=" + std::string{take(number(1))});
     take(number(1) * 40);  // the marks of other nodes

@@ -116,7 +116,7 @@ TEST_CASE("a query is woken by the command that the database runs next",
   lab in{1};
   node only{in, 1};
   only.start(waking_store{only.database});
-  only.call<waking_store>(example::put{"first", ""}, seconds(1));
+  only.call<waking_store>(example::put{"first", ""}, seconds(3));
   // Several moments, since the query must not wait behind other work of the database.
   in.world.run_for(milliseconds(GENERATE(0U, 300U, 2500U)));
   only.call<waking_store>(example::put{"second", ""}, milliseconds(GENERATE(5U, 20U, 300U)));

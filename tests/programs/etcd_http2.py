@@ -53,7 +53,7 @@ def frame(kind: int, flags: int, stream: int, payload: bytes = b"") -> bytes:
 
 
 def headers(stream: int, path: str, extra: dict[str, str] | None = None) -> bytes:
-    fields = {":method": "POST", ":scheme": "http", ":authority": "a", ":path": path}
+    fields = {":method": "POST", ":scheme": "http", ":authority": "localhost", ":path": path}
     fields |= {"content-type": "application/grpc", **(extra or {})}
     block = "".join(
         f"\0{len(name):c}{name}{len(text):c}{text}" for name, text in fields.items()

@@ -441,14 +441,15 @@ TEST_CASE("what the proxy does is told on a port of its own") {
   running_proxy one{before({there.port})};
   auto status = one.ask([](proxy& all) { return serve_status(all, {"127.0.0.1", 0}, false); });
   ask(one.all.port(), get);
-  std::string const text = ask(status->port(), "GET /metrics HTTP/1.1\r\nHost: a\r\n\r\n");
+  std::string const text = ask(status->port(), "GET /metrics HTTP/1.1\r\nHost: localhost\r\n\r\n");
   CHECK(text.find("\nsynod_proxy_requests_total 1\n") != std::string::npos);
   CHECK(text.find("\nsynod_proxy_responses_total{class=\"2xx\"} 1\n") != std::string::npos);
   CHECK(text.find("{backend=\"127.0.0.1:" + std::to_string(there.port) + "\"} 1\n") !=
         std::string::npos);
-  std::string const page = ask(status->port(), "GET / HTTP/1.1\r\nHost: a\r\n\r\n");
+  std::string const page = ask(status->port(), "GET / HTTP/1.1\r\nHost: localhost\r\n\r\n");
   CHECK(page.find("Content-Type: text/html;") != std::string::npos);
   CHECK(page.find("<table>") != std::string::npos);
-  CHECK(ask(status->port(), "GET /x HTTP/1.1\r\nHost: a\r\n\r\n").starts_with("HTTP/1.1 404 "));
+  CHECK(ask(status->port(), "GET /x HTTP/1.1\r\nHost: localhost\r\n\r\n")
+            .starts_with("HTTP/1.1 404 "));
   one.ask([&](proxy&) { return status->stop(), 0; });
 }

@@ -216,7 +216,9 @@ TEST_CASE("peer_listen is bound instead of the advertised address") {
                           .peers = "1=192.0.2.1:7379",  // never dialed
                           .data = in_memory,
                           .events = {}};
+  options.trusts_network = true;
   CHECK(start_error(options).starts_with("peers: cannot listen"));
+  options.trusts_network = false;
   options.peer_listen = "127.0.0.1:0";
   CHECK(start_error(options).empty());
   options.peer_listen = "no port";

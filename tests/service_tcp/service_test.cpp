@@ -211,7 +211,7 @@ TEST_CASE("a node tells over HTTP how it stands") {
   REQUIRE(only.call(totals{}).done());
   auto const answers = [&](std::string const& path) {
     boost::asio::ip::tcp::iostream page{"127.0.0.1", o.status.substr(10)};
-    page << "GET " << path << " HTTP/1.1\r\nHost: x\r\n\r\n" << std::flush;
+    page << "GET " << path << " HTTP/1.1\r\nHost: localhost\r\n\r\n" << std::flush;
     return std::string(std::istreambuf_iterator<char>(page), {});
   };
   CHECK(answers("/readyz").ends_with("\r\n\r\nok\n"));
@@ -235,7 +235,8 @@ TEST_CASE("an option that is wrong is named") {
         "1=a:1,2=a:2,3=a:3,4=a:4,5=a:5,6=a:6,7=a:7,8=a:8"}) {
     begins(with([&](auto& o) { o.peers = peers; }), "peers: ");
   }
-  begins(with([](auto& o) { o.peers = "1=192.0.2.1:1"; }), "peers: cannot listen");
+  begins(with([](auto& o) { o.peers = "1=192.0.2.1:1", o.trusts_network = true; }),
+         "peers: cannot listen");
   begins(with([](auto& o) { o.cluster = ""; }), "cluster: ");
   begins(with([](auto& o) { o.clients = "localhost"; }), "clients: ");
   begins(with([](auto& o) { o.status = "localhost"; }), "status: ");

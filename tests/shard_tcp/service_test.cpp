@@ -41,7 +41,7 @@ bool mentions(std::string const& text, std::string const& part) {
 
 std::string http_get(std::string const& address, std::string const& path) {
   boost::asio::ip::tcp::iostream page{"127.0.0.1", address.substr(address.find(':') + 1)};
-  page << "GET " << path << " HTTP/1.1\r\nHost: x\r\n\r\n" << std::flush;
+  page << "GET " << path << " HTTP/1.1\r\nHost: localhost\r\n\r\n" << std::flush;
   return {std::istreambuf_iterator<char>{page}, {}};
 }
 

@@ -258,7 +258,8 @@ TEST_CASE("with TLS, nobody administers unless named", "[unnamed_clients_adminis
   lines quiet;
   client<counter> outside{client_of(at.clients, ca.sign("ann", {test::client_use}), quiet)};
   CHECK(outside.call(add{1}).done());
-  CHECK(set_limit(outside, "sessions.max_sessions", 9).status() == call_status::permission_denied);
+  CHECK(set_limit(outside, "sessions.max_sessions", 999).status() ==
+        call_status::permission_denied);
 }
 
 TEST_CASE("without TLS, a node stays on loopback") {

@@ -269,7 +269,7 @@ TEST_CASE("consul: renewals come before watches at the limit of connections", "[
 TEST_CASE("consul: tokens and TLS", "[consul]") {
   scratch const files;
   authority const ours{files, "ours"}, foreign{files, "foreign"};
-  auto const theirs = ours.sign("localhost");
+  auto const theirs = ours.sign("localhost", {.names = nullptr});
   auto const mine = ours.sign("client");
   std::uint16_t const port = free_port();
   datacenter const servers{

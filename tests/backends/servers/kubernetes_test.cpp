@@ -24,7 +24,7 @@ using synod::kubernetes_client;
 struct cluster {
   scratch files;
   authority issuer{files, "issuer"};
-  synod::tls keys = issuer.sign("localhost");
+  synod::tls keys = issuer.sign("localhost", {.names = nullptr});
   etcd_cluster store;
   std::uint16_t port = free_port();
   std::uint16_t proxy_port = free_port();

@@ -20,12 +20,12 @@ class access_scripts : private access_of_nodes, public script_base {
 
   /// Node 4 lacks the rules, and has no address of the node that leads.
   void join_without_rules() {
+    group_.protocol = protocol_version;  // earlier programs pass no requirement on
     std::size_t const leader = bootstrap({1, 2, 3});
     for (std::size_t const id : {1U, 2U, 3U}) restart_with(id, id == leader);
     write(1);
-    for (std::size_t const id : {1U, 2U, 3U}) {
-      if (!access[id].is_required) sim_.fail("a node does not learn that rules are required");
-    }
+    await("the requirement on each node",
+          [&] { return access[1].is_required && access[2].is_required && access[3].is_required; });
     restart(after(leader));
     if (!access[after(leader)].blocks_clients()) sim_.fail("a restart forgets the requirement");
 

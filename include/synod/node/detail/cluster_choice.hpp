@@ -61,9 +61,10 @@ class cluster_choice {
           if (has_successor(shown)) continue;
           std::string const source = running_predecessor(shown);
           if (source.empty()) return adopt(server, shown), std::string{};
-          conflict = server + " serves a restored or recovered copy of the cluster at " + source +
-                     ", which still runs, and calls would reach either. Stop one side, or remove "
-                     "it from the list of servers";
+          conflict = server + " serves a restored or recovered copy of the cluster at ";
+          conflict += source +
+                      ", which still runs, and calls would reach either. Stop one side, or remove "
+                      "it from the list of servers";
         } else if (conflict.empty() && rival != surveyed_.end()) {
           conflict = server + " and " + rival->first +
                      " belong to different clusters, and calls would reach either. Remove the "
