@@ -285,6 +285,29 @@ class Members(AccessTest):
         self.assertTrue(first.writes("app"))
         self.assertNotIn("connected with node 3", first.log())
 
+    def test_a_removed_node_does_not_end_the_requirement_at_a_restarted_member(self):
+        nodes = [Node(self, "coordinator", number) for number in (1, 2, 3)]
+        first, second, removed = nodes
+        plain = (*tls("node"), "--administrator", "ops")
+        for node in nodes:
+            node.peers = nodes
+            node.start(*plain, "--permissions", "rules")
+        removed.wait_until_ready().stop()
+        self.assertEqual(first.ctl("members", "drain", 3, name="ops").returncode, 0)
+        eventually(lambda: second.writes("ops"))
+        removed.spawn(*plain, "--drop-access-rules").process.wait(PATIENCE)
+        first.stop()  # so that the second cannot replay the removal
+        for peers in (nodes, [first, second]):
+            second.peers = peers
+            second.start(*plain)
+            if removed not in peers:
+                first.start(*plain)  # which passes on the address
+            removed.spawn(*plain)
+            second.wait_for("connected with node 3")
+            removed.stop()
+            self.assertFalse(second.writes("app"))
+            self.assertNotIn("no longer requires", second.log())
+
     def test_which_certificates_are_nodes(self):
         self.issue("peers", None)
         self.issue("web", "serverAuth,clientAuth")

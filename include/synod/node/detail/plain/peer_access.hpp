@@ -71,7 +71,7 @@ class peer_access {
                std::span<std::byte const> list, node_list const& members) {
     if (find_node(listed_, from) != nullptr && find_node(members, from) == nullptr) return;
     if (SYNOD_MUTANT(peers_keep_their_lists, true, false)) merge(list);
-    if (what.number <= changes_) return;
+    if (what.number <= changes_ || (what.number % 2 == 0 && !is_member(from, members))) return;
     if (what.number % 2 != changes_ % 2) {
       options_.reports(report_level::warning, std::string{"the cluster "} +
                                                   (changes_ % 2 == 0 ? "now" : "no longer") +
@@ -88,6 +88,12 @@ class peer_access {
   bool is_closed() const noexcept {
     bool const has_rules = options_.access != nullptr && options_.access->has_rules;
     return SYNOD_MUTANT(anyone_joins, options_.tls || has_rules || changes_ % 2 != 0, false);
+  }
+  /// After a restart, `members` is the list of the options until the log has been replayed.
+  bool is_member(node_id node, node_list const& members) const {
+    node_list stored;
+    (void)parse_peers(log_.note(synod::detail::nodes_note).value_or(""), stored, max_service_nodes);
+    return find_node(stored.empty() ? members : stored, node) != nullptr;
   }
   /// False if it was there. The oldest makes room.
   static bool insert(node_list& into, peer_location const& one) {
