@@ -232,7 +232,16 @@ class identity_oracle final : public wire_tap {
   /// A stray that nobody has admitted cannot be part of a history, and may stop only itself.
   bool may_be_fenced(disk_record const& disk) const {
     if (disk.is_reverted || (disk.replaces_wiped && !disk.joins)) return true;
+    if (disk.replaces_wiped && has_joined_strays(disk)) return true;
     return disk.cluster_id == 0 && (disk.is_stray() || facts_.has_admitted_stray);
+  }
+  /// Its cluster was founded by nodes that forgot `--join`, beside the original one.
+  bool has_joined_strays(disk_record const& disk) const {
+    auto const founders = disk.store->note(founders_note);
+    return founders && std::ranges::any_of(facts_.slots, [&](node_slot const& slot) {
+             return slot.disk != nullptr && slot.disk->forgot_join &&
+                    slot.disk->store->note(founders_note) == founders;
+           });
   }
   bool has_original_disk() const {
     return std::any_of(facts_.slots.begin(), facts_.slots.end(), [](node_slot const& slot) {

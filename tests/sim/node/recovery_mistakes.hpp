@@ -446,10 +446,33 @@ struct recovery_scripts : script_base {
     bootstrap({1, 2, 3});
     node_sim::recovery_mistakes{group_}.run();
   }
+  /// The cluster comes from a recovery of one that had no ID yet, so its lineage is 0.
+  void mistake_after_an_early_recovery() {
+    group_.protocol = protocol_version;
+    group_.initial_members = 3;
+    install(1, {1, 2, 3}, false);
+    group_.start(1);
+    sim_.run_for(seconds(1));
+    kill(1);
+    if (node_sim::recover_by_force(sim_, *group_.slots[1].disk, "h:101").code != errc::ok)
+      return sim_.fail("recovery failed");
+    group_.slots[1].options.peers = "1=h:101";
+    group_.start(1);
+    write(1);
+    for (std::size_t const id : {4U, 5U}) {
+      install(id, {1, id}, true);
+      group_.start(id);
+      write(id);
+    }
+    sim_.run_for(seconds(3));
+    node_sim::recovery_mistakes{group_}.run();
+  }
 };
 
 inline constexpr node_scenario recovery_scenarios[] = {
     {"a disaster, and a random mistake",
-     run_script<recovery_scripts, &recovery_scripts::random_mistake>}};
+     run_script<recovery_scripts, &recovery_scripts::random_mistake>},
+    {"a second disaster, and a random mistake",
+     run_script<recovery_scripts, &recovery_scripts::mistake_after_an_early_recovery>}};
 
 }  // namespace synod::test

@@ -150,9 +150,9 @@ class history_guard {
   /// Whether this is a recovery of the cluster whose node has sent this claim.
   bool succeeds(std::span<std::byte const> extension) const {
     auto const claim = decode_claim(extension);
-    std::uint64_t const lineage = synod::detail::lineage_of(cluster_id());
-    return SYNOD_MUTANT(new_ids_hide_a_recovery, lineage != 0, false) && claim &&
-           synod::detail::lineage_of(claim->history.cluster_id) == lineage;
+    std::uint64_t const theirs = claim ? claim->history.cluster_id : 0;
+    return SYNOD_MUTANT(new_ids_hide_a_recovery, cluster_id() != 0, false) && theirs != 0 &&
+           synod::detail::lineage_of(theirs) == synod::detail::lineage_of(cluster_id());
   }
 
   /// A peer has rejected this node. `dialed` is 0 if that peer has begun the handshake.
