@@ -341,7 +341,7 @@ class reconfiguration {
     // The nodes of a recovered cluster replay the lists of the lost one, in which the joining node
     // may be. Only a leader knows that it is past them.
     if (leader() && synod::detail::is_recovered(log_.note(founders_note).value_or("")) &&
-        find_node(wanted_, from) != nullptr &&
+        find_node(nodes(), from) != nullptr &&
         !(replica_.core().leadership().leads && has_begun_term()))
       return;
     node_list next = nodes();
