@@ -15,6 +15,7 @@
 #include "synod/node/detail/admission.hpp"
 #include "synod/node/detail/plain/space_exchange.hpp"
 #include "synod/node/node_notes.hpp"
+#include "synod/wire/detail/peer_link.hpp"
 #include "synod/wire/peer_handler.hpp"
 
 namespace synod::inline SYNOD_ABI::adapters::detail {
