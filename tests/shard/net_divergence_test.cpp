@@ -56,22 +56,13 @@ TEST_CASE_METHOD(divergence_rig,
                  "shard divergence: a check that a partition interrupts is repeated",
                  "[lost_digests_are_forgotten]") {
   start({1, 2, 3});
-  blobs::host_names = {"", "follower"};
-  service.call(key(1), store_host_name{}).value();
-  world.pass(milliseconds(200));
-  auto const has_marker = [this, before = node(1).groups().applied(1)](std::size_t id) {
-    return node(id).groups().applied(1) > before;
-  };
-  for (int step = 0; !(has_marker(1) && has_marker(2) && has_marker(3)); ++step) {
-    REQUIRE(step < 30'000);
-    world.pass(microseconds(100));
-  }
-  for (std::size_t const id : {1U, 2U, 3U}) {  // the followers' digests are still on their way
-    cut(id, id % 3 + 1);
-    hosts[id].process->reset_links_to(id % 3 + 1);
-  }
-  world.pass(seconds(10));
-  REQUIRE(!has_reported("majority's"));
+  // The leader stays, because an election under the alarm would repeat the check too.
+  std::size_t leader = 1;
+  while (!node(leader).groups().leads(1)) ++leader;
+  cut(leader % 3 + 1, (leader + 1) % 3 + 1);
+  hosts[leader % 3 + 1].process->reset_links_to((leader + 1) % 3 + 1);
+  store_names({"", "follower"});
+  REQUIRE(!(has_failed(1) || has_failed(2) || has_failed(3)));
   net.heal();
   world.pass(seconds(20));
   CHECK(int{has_failed(1)} + int{has_failed(2)} + int{has_failed(3)} == 1);
