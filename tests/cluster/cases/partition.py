@@ -16,7 +16,7 @@ def new_leader_without(cluster, old):
 @case(seconds=120)
 def partition_by_cables(context):
     """the leader's cable is pulled (network namespaces): the others go on, nothing stale, it returns"""
-    with Network(context.folder) as network, context.cluster(hosts=network.hosts) as cluster:
+    with Network(context.folder) as network, context.cluster(hosts=network.hosts, extra=["--trusted-network"]) as cluster:
         for node in cluster.nodes:
             node.inside = network.enter(node.number)
         cluster.start()
