@@ -199,7 +199,7 @@ class disaster {
     for (node_report const& each : reports_) {
       auto const id = static_cast<std::size_t>(each.node.value);
       if (lost.contains(id)) continue;
-      if (is_abandoned && world_.one_in(2)) {
+      if (is_abandoned && world_.one_in(2) && !serves_old_data_alone(each)) {
         if (plan.nodes.contains(each.node) && world_.one_in(2)) apply_and_cancel(each);
         continue;
       }
@@ -210,6 +210,12 @@ class disaster {
       }
     }
     if (!is_abandoned && world_.one_in(3)) interrupt_an_execution();
+  }
+  /// Without the plan, a directory that was reverted to a time when it was the only survivor serves
+  /// before any witness can object.
+  bool serves_old_data_alone(node_report const& report) const {
+    return damaged_.contains(static_cast<std::size_t>(report.node.value)) &&
+           (report.pending ? report.pending->nodes.size() : report.history.survivors.size()) == 1;
   }
   void apply_and_cancel(node_report const& report) {
     auto const id = static_cast<std::size_t>(report.node.value);
