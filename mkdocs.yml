@@ -69,6 +69,7 @@ nav:
       - monitoring.md
       - server-process.md
       - Security:
+          - access.md
           - tls.md
           - permissions.md
       - Capacity:
