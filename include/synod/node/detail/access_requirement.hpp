@@ -2,6 +2,8 @@
 // Connects a program that restricts its clients by rules of its own with its node.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <functional>
 
 #include "synod/base/abi.hpp"
@@ -19,3 +21,5 @@ struct access_requirement {
 };
 
 }  // namespace synod::inline SYNOD_ABI::adapters::detail
+
+#include "synod/base/detail/restore_macros.inc"
