@@ -45,8 +45,9 @@ bytes chunk(node const& leader, std::size_t half, bool has_older_peers = false) 
   bytes entry;
   state::history_access::save_initial_state(leader.machine, whole);
   std::size_t const middle = whole.size() / 2;
-  state::history_access::write_chunk(
-      whole, half * middle, half == 0 ? middle : whole.size() - middle, has_older_peers, entry);
+  state::history_access::write_chunk(whole, half * middle,
+                                     half == 0 ? middle : whole.size() - middle, entry);
+  entry[1] = static_cast<std::byte>(has_older_peers);  // as in the logs of earlier releases
   return entry;
 }
 node bootstrapped(node own, node const& leader, bool has_older_peers = false) {

@@ -124,9 +124,8 @@ class history_commands {
       complete.save(out);
     }
   }
-  static void write_chunk(bytes whole, std::size_t offset, std::size_t size, bool has_older_peers,
-                          auto& entry) {
-    detail::append(entry, session_verb::initial_state, has_older_peers, std::uint64_t{offset},
+  static void write_chunk(bytes whole, std::size_t offset, std::size_t size, auto& entry) {
+    detail::append(entry, session_verb::initial_state, false, std::uint64_t{offset},
                    std::uint64_t{whole.size()}, whole.subspan(offset, size));
   }
   static void write_settings(Sessions const& state, auto& entry) {

@@ -37,7 +37,7 @@ namespace synod::inline SYNOD_ABI::adapters::detail {
 /// | function                                  | purpose                                        |
 /// |-------------------------------------------|------------------------------------------------|
 /// | `transmit(to, message or request, bytes)` | sends to a member                              |
-/// | `on_answer`, `has_older_peers`            | as for the handler of a `replica`              |
+/// | `on_answer`                               | as for the handler of a `replica`              |
 /// | `now`, `on_progress`                      | the clock; a worker has changed the replica    |
 /// | `make_hasher`, `make_worker(target)`      | work in the background; the worker may be null |
 /// | `peers`, `has_peers`, `send_check`        | the state check's messages                     |
@@ -137,7 +137,6 @@ class hosted_group {
       if (!group.disk) return log_index{};
       return group.disk->resume(state, group.log(), group.max_held_bytes_, group.response_bytes_);
     }
-    bool has_older_peers() const { return group.has_older_peers(); }
     bool may_campaign(Core const& core) const noexcept {
       return !(group.is_lagging() && group.yield_.skips_election(group.now())) &&
              group.may_campaign(core);

@@ -46,13 +46,13 @@ class history_entries {
   }
 
   /// Returns a framed entry. A chunk has at most `max_bytes`.
-  std::vector<std::byte> next(Machine const& state, std::size_t max_bytes, bool has_older_peers) {
+  std::vector<std::byte> next(Machine const& state, std::size_t max_bytes) {
     std::vector<std::byte> entry;
     chunk_bytes_ = 0;
     if (history::awaits_initial_state(state)) {
       std::size_t const room = max_bytes > chunk_overhead ? max_bytes - chunk_overhead : 1;
       chunk_bytes_ = saved_.size() - offset_ < room ? saved_.size() - offset_ : room;
-      history::write_chunk(saved_, offset_, chunk_bytes_, has_older_peers, entry);
+      history::write_chunk(saved_, offset_, chunk_bytes_, entry);
     } else {
       history::write_settings(state, entry);
     }

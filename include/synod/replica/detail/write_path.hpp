@@ -283,10 +283,7 @@ class write_path {
     if (!node.leads_ || !node.settings_.logs_initial_state ||
         !history_.is_due(node.machine(), batcher_.under_way() || node.is_behind()))
       return false;
-    bool has_older_peers = false;
-    if constexpr (requires { node.handler_->has_older_peers(); })
-      has_older_peers = node.handler_->has_older_peers();
-    auto const entry = history_.next(node.machine(), max_batch_bytes_, has_older_peers);
+    auto const entry = history_.next(node.machine(), max_batch_bytes_);
     if (!propose_own(node, entry, now)) return false;
     history_.appended();
     return true;

@@ -10,7 +10,6 @@
 #include <utility>
 
 #include "synod/base/abi.hpp"
-#include "synod/base/protocol_version.hpp"
 #include "synod/node/detail/initial_state_check.hpp"
 #include "synod/node/node_reports.hpp"
 #include "synod/replica/detail/history_entries.hpp"
@@ -18,14 +17,6 @@
 #include "synod/service/era_options.hpp"
 
 namespace synod::inline SYNOD_ABI::adapters::detail {
-
-/// `table` is a `peer_table`.
-bool has_older_peers(auto& table) {
-  for (node_id const peer : table.connected_peers()) {
-    if (table.protocol_of(peer) < history_version) return true;
-  }
-  return false;
-}
 
 /// Notes each era, and warns once about an initial state that the cluster does not use.
 template <class Machine>

@@ -69,9 +69,6 @@ class sole_group final : public hosted_group<sole_group<Member, Core, Machine>, 
     if constexpr (requires { member_.owner_.restored(index, state); })
       member_.owner_.restored(index, state);
   }
-  bool has_older_peers() const {
-    return member_.transport_ && detail::has_older_peers(*member_.transport_);
-  }
   bool may_campaign(Core const& core) const noexcept {
     return member_.guard_ && member_.guard_->may_campaign(core);
   }
