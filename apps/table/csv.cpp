@@ -5,7 +5,6 @@
 #include <utility>
 
 #include "apps/text/escape.hpp"
-#include "apps/text/utf8.hpp"
 
 namespace table {
 namespace {
@@ -14,8 +13,7 @@ namespace {
 constexpr text::read_options csv_lines{.max_bytes = std::uint64_t{1} << 30,
                                        .max_line_bytes = csv_reader::max_row_bytes,
                                        .trim = false,
-                                       .skip_comments = false,
-                                       .require_utf8 = false};
+                                       .skip_comments = false};
 
 char declared_separator(std::string_view line) {
   if (line.starts_with('"')) line.remove_prefix(1);
@@ -79,7 +77,6 @@ bool csv_reader::next(csv_row& into) {
     row_bytes_ = 0;
     if (!next_line()) return false;
     if (holds_no_row(rest_)) continue;
-    check_encoding();
     if (separator_ == 0) separator_ = first_separator(text::trimmed(rest_));
     into.line = line_.number;
     do into.fields.push_back(take_field());
@@ -177,18 +174,7 @@ std::string csv_reader::take_quoted() {
     if (!next_line()) fail(first_line, first_column, "unclosed quote");
     if (row_bytes_ > max_row_bytes)
       fail(first_line, first_column, "unclosed quote, or a row over the limit of 1 MiB");
-    check_encoding();
     content += '\n';
-  }
-}
-
-void csv_reader::check_encoding() const {
-  for (std::size_t at = 0; at < rest_.size();) {
-    if (rest_[at] == '\0')
-      fail(line_.number, at + 1, "NUL byte: binary data, or UTF-16 without a byte order mark");
-    std::size_t const length = text::character(rest_.substr(at));
-    if (length == 0) fail(line_.number, at + 1, "invalid UTF-8; save the file as UTF-8");
-    at += length;
   }
 }
 

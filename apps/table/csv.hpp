@@ -25,7 +25,7 @@ struct csv_row {
 
 /// The separator is named by a `sep=` line, or is the first comma, semicolon or tab between fields.
 /// Skips empty rows, lines that begin with '#', and blanks around fields.
-/// Throws `text::read_error` with line and column.
+/// Throws `text::read_error` with the line, and for misplaced quotes the column.
 class csv_reader {
  public:
   static constexpr std::size_t max_row_bytes = std::size_t{1} << 20;
@@ -49,7 +49,6 @@ class csv_reader {
   std::string_view up_to_separator() const;
   csv_field take_field();
   std::string take_quoted();
-  void check_encoding() const;
   std::size_t column() const { return line_.text.size() - rest_.size() + 1; }
   [[noreturn]] void fail(std::size_t line, std::size_t at, std::string const& cause) const;
 

@@ -75,33 +75,21 @@ source from_memory(std::string_view bytes, std::string name) {
 }
 
 line_reader::line_reader(source input, read_options const& options)
-    : input_(std::move(input)), options_(options) {
-  if (!options_.decode) return;
-  if (skip("\xff\xfe\0\0"sv) || skip("\0\0\xfe\xff"sv)) {
-    fail("UTF-32 is not supported; save the file as UTF-8");
-  } else if (skip("\xff\xfe")) {
-    encoding_ = encoding::utf16_little;
-  } else if (skip("\xfe\xff")) {
-    encoding_ = encoding::utf16_big;
-  } else {
-    skip(utf8_mark);
-  }
-}
+    : input_(std::move(input)), options_(options) {}
 
 bool line_reader::next(line& into) {
-  while (has(1)) {
+  while (has_input()) {
     into.number = ++number_;
     take_line(into.text);
-    if (options_.decode) {
+    if (!options_.exact) {
       // Concatenated files have a mark at the start of each part, and DOS ends them with Ctrl-Z.
       if (into.text.starts_with(utf8_mark)) into.text.erase(0, utf8_mark.size());
-      if (into.text == "\x1a" && !has(1)) break;
+      if (into.text == "\x1a" && !has_input()) break;
+      if (into.text.find('\0') != std::string::npos)
+        fail("NUL byte: binary data, or another encoding; save the file as UTF-8");
     }
-    if (options_.require_utf8 && into.text.find('\0') != std::string::npos) {
-      fail("NUL byte: binary data, or UTF-16 without a byte order mark; save the file as UTF-8");
-    }
-    if (options_.skip_comments && trimmed(into.text).starts_with('#')) continue;
     if (options_.require_utf8 && !is_utf8(into.text)) fail("invalid UTF-8; save the file as UTF-8");
+    if (options_.skip_comments && trimmed(into.text).starts_with('#')) continue;
     if (!options_.trim) return true;
     into.text = std::string{trimmed(into.text)};
     if (!into.text.empty()) return true;
@@ -109,67 +97,40 @@ bool line_reader::next(line& into) {
   return false;
 }
 
-bool line_reader::has(std::size_t bytes) {
-  while (buffer_.size() - position_ < bytes) {
-    if (ended_) return false;
-    std::string_view const chunk = input_.next();
-    ended_ = chunk.empty();
-    bytes_read_ += chunk.size();
+bool line_reader::has_input() {
+  if (chunk_.empty() && !ended_) {
+    chunk_ = input_.next();
+    ended_ = chunk_.empty();
+    bytes_read_ += chunk_.size();
     if (bytes_read_ > options_.max_bytes) {
       throw read_error{escaped(name()) + ": exceeds the limit of " +
                        std::to_string(options_.max_bytes) + " bytes"};
     }
-    buffer_.erase(0, std::exchange(position_, 0)).append(chunk);
   }
-  return true;
+  return !ended_;
 }
 
-bool line_reader::skip(std::string_view bytes) {
-  if (!has(bytes.size()) || buffer_.compare(position_, bytes.size(), bytes) != 0) return false;
-  position_ += bytes.size();
-  return true;
-}
-
-char32_t line_reader::take_unit() {
-  if (encoding_ == encoding::utf8) return static_cast<unsigned char>(buffer_[position_++]);
-  if (!has(2)) fail("truncated UTF-16 character");
-  char32_t const first = static_cast<unsigned char>(buffer_[position_++]);
-  char32_t const second = static_cast<unsigned char>(buffer_[position_++]);
-  return encoding_ == encoding::utf16_big ? first << 8 | second : second << 8 | first;
-}
-
-char32_t line_reader::take_utf16_character(char32_t first) {
-  if (first < 0xd800 || first > 0xdfff) return first;
-  char32_t const second = first < 0xdc00 ? take_unit() : 0;
-  if (second < 0xdc00 || second > 0xdfff) fail("unpaired UTF-16 surrogate");
-  return 0x10000 + ((first - 0xd800) << 10) + (second - 0xdc00);
-}
-
+// `std::getline` would neither stop at a CR nor limit the length.
 void line_reader::take_line(std::string& into) {
+  auto const ends_line = [this](char c) { return c == '\n' || (c == '\r' && !options_.exact); };
   into.clear();
-  while (has(1)) {
-    char32_t const unit = take_unit();
-    if (unit == '\n') return;
-    if (unit == '\r' && options_.decode) {
-      skip(encoding_ == encoding::utf8        ? "\n"sv
-           : encoding_ == encoding::utf16_big ? "\0\n"sv
-                                              : "\n\0"sv);
-      return;
-    }
-    if (encoding_ == encoding::utf8) {
-      into += static_cast<char>(unit);
-    } else {
-      append_utf8(into, take_utf16_character(unit));
-    }
-    if (into.size() > options_.max_line_bytes) {
+  while (has_input()) {
+    auto const size = static_cast<std::size_t>(
+        std::find_if(chunk_.begin(), chunk_.end(), ends_line) - chunk_.begin());
+    if (into.size() + size > options_.max_line_bytes)
       fail("line exceeds the limit of " + std::to_string(options_.max_line_bytes) + " bytes");
-    }
+    into += chunk_.substr(0, size);
+    chunk_.remove_prefix(size);
+    if (chunk_.empty()) continue;
+    bool const is_return = chunk_.starts_with('\r');
+    chunk_.remove_prefix(1);
+    if (is_return && has_input() && chunk_.starts_with('\n')) chunk_.remove_prefix(1);
+    return;
   }
 }
 
 void line_reader::fail(std::string const& cause) const {
-  throw read_error{escaped(name()) + ":" + std::to_string(number_ == 0 ? 1 : number_) + ": " +
-                   cause};
+  throw read_error{escaped(name()) + ":" + std::to_string(number_) + ": " + cause};
 }
 
 std::vector<line> read_lines(source input, read_options const& options) {

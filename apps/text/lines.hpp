@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: BSL-1.0
-// The reader for every text file that a person writes. Accepts UTF-8, with or without a byte order
-// mark, UTF-16 with one, and lines that end in LF, CRLF or CR. Yields numbered lines of UTF-8.
+// The reader for every text file that a person writes. Accepts UTF-8, with or without a leading
+// mark (U+FEFF), and lines that end in LF, CRLF or CR. Yields numbered lines.
 #pragma once
 
 #include <cstddef>
@@ -23,8 +23,8 @@ struct read_options {
   std::size_t max_line_bytes = std::size_t{64} << 10;
   bool trim = true;           ///< remove surrounding blanks and skip empty lines
   bool skip_comments = true;  ///< skip lines whose first non-blank character is '#'
-  bool require_utf8 = true;   ///< reject NUL, and invalid UTF-8 outside skipped comments
-  bool decode = true;         ///< false: byte order marks are data, and only LF ends a line
+  bool require_utf8 = true;   ///< reject invalid UTF-8
+  bool exact = false;         ///< only LF ends a line, and NUL and a leading mark are data
 };
 
 struct line {
@@ -55,20 +55,13 @@ class line_reader {
   std::string const& name() const { return input_.name; }
 
  private:
-  enum class encoding { utf8, utf16_little, utf16_big };
-
-  bool has(std::size_t bytes);
-  bool skip(std::string_view bytes);
-  char32_t take_unit();
-  char32_t take_utf16_character(char32_t first);
+  bool has_input();
   void take_line(std::string& into);
   [[noreturn]] void fail(std::string const& cause) const;
 
   source input_;
   read_options options_;
-  encoding encoding_ = encoding::utf8;
-  std::string buffer_;
-  std::size_t position_ = 0;  // in buffer_
+  std::string_view chunk_;  // not yet consumed
   std::uint64_t bytes_read_ = 0;
   std::size_t number_ = 0;
   bool ended_ = false;

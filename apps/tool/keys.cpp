@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: BSL-1.0
 #include "apps/tool/keys.hpp"
 
-#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <utility>
@@ -13,10 +12,6 @@ namespace {
 
 constexpr std::size_t max_key_lines = std::size_t{1} << 26;
 
-bool looks_like_utf16(std::string_view line) {
-  return 3 * static_cast<std::size_t>(std::count(line.begin(), line.end(), '\0')) > line.size();
-}
-
 }  // namespace
 
 key_list::key_list(text::source input, key_syntax syntax, warning_handler const& warn) {
@@ -27,7 +22,7 @@ key_list::key_list(text::source input, key_syntax syntax, warning_handler const&
                            .trim = false,
                            .skip_comments = false,
                            .require_utf8 = false,
-                           .decode = is_text}};
+                           .exact = !is_text}};
   bool warned = false;
   std::size_t with_blanks = 0;  // a line; those after the last key do not count
   text::line line;
@@ -36,12 +31,8 @@ key_list::key_list(text::source input, key_syntax syntax, warning_handler const&
     if (line.number > max_key_lines) throw bad_input{here() + ": more than 2^26 keys"};
     std::string_view key = is_text ? text::trimmed(line.text) : std::string_view{line.text};
     if (key.ends_with('\r')) key.remove_suffix(1);
-    if (is_text && (key.find('\0') != key.npos || !text::is_utf8(key))) {
-      if (looks_like_utf16(key)) {
-        throw bad_input{here() + ": NUL bytes: binary data, or UTF-16 without a byte order mark"};
-      }
-      if (!std::exchange(warned, true)) warn(here() + ": not UTF-8 text; hashing the raw bytes");
-    }
+    if (is_text && !text::is_utf8(key) && !std::exchange(warned, true))
+      warn(here() + ": not UTF-8 text; hashing the raw bytes");
     if (is_text && key.empty() && content_.empty()) continue;
     if (syntax == key_syntax::text && with_blanks == 0 && key.size() != line.text.size())
       with_blanks = line.number;

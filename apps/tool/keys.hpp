@@ -11,7 +11,7 @@
 namespace tool {
 
 enum class key_syntax {
-  text,     ///< decoded; an empty line is the empty key only between other keys; no outer blanks
+  text,     ///< an empty line is the empty key only between other keys; no outer blanks
   trimmed,  ///< the same, but outer blanks are removed
   exact,    ///< every line is a key, byte for byte, up to its LF or CRLF
 };

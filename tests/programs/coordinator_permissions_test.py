@@ -104,7 +104,7 @@ class Permissions(CoordinatorTest):
         self.file.write_text("billing read cluster\n")
         node = self.start(*self.options)
         for number, (text, encoding) in enumerate((("# rules\r\nbilling write keys {}\r\n", "utf-8-sig"),
-                                                   ("billing\twrite\tkeys\t{}*", "utf-16"),
+                                                   ("billing\twrite\tkeys\t{}*", "utf-8"),
                                                    ('\r  "billing"\u00a0write keys "{}"  # why\r', "utf-8"))):
             self.reload(node, text.format(f"{number}/").encode(encoding), "new permissions are in use")
             self.assertEqual((self.may_put(f"{number}/k"), self.may_put(f"{number - 1}/k")), (True, False))

@@ -9,7 +9,7 @@ class Keys(ToolCase):
     program = "synod-demo"
 
     def test_saved_keys_and_an_odd_file_name(self) -> None:
-        keys = self.file("a\r \rb\r".encode("utf-16"), "<i>\x1b")
+        keys = self.file("a\r \rb\r".encode("utf-8-sig"), "<i>\x1b")
         done = self.call("--embedded", "--keys", keys, "--report", "report")  # the status depends on speed
         self.assertIn(rb"place: 2 keys (the lines of <i>\x1b)", done.stdout)
         page = (self.folder / "report").read_text(encoding="utf-8")

@@ -85,11 +85,9 @@ class NodeLists(ToolCase):
             (b"name,Name\n", "1: duplicate column"),
             (b"weight,zone\n1,a\n", "1: the header has no 'name'"),
             (b"a,1\nb,2\nTotal,3\n", "3: this row is the total"),
-            (b"# \xfc\r\nz\xfcrich\r\n", "2:2: invalid UTF-8"),
-            (NODES.encode("utf-16-le"), "1:2: NUL byte"),
-            (NODES.encode("utf-32"), "1: UTF-32"),
-            (NODES.encode("utf-16")[:-1], "3: truncated UTF-16"),
-            (b"\xff\xfe\x00\xd8a\x00", "1: unpaired UTF-16 surrogate"),
+            (b"a\r\nz\xfcrich\r\n", "2: invalid UTF-8"),
+            (b"a\n# \xfc\n", "2: invalid UTF-8"),
+            (NODES.encode("utf-16"), "1: NUL byte"),
             (b'"' + (b"x" * 999 + b"\n") * 1100, "1:1: unclosed quote, or a row over the limit"),
         ):
             with self.subTest(message):
@@ -127,17 +125,17 @@ class KeysAndOptions(ToolCase):
             self.rejects(":2: the key begins or ends with a blank", "owners", "nodes", self.file(content))
 
     def test_characters_and_line_endings_across_read_boundaries(self) -> None:
-        for encoding in ("utf-8", "utf-16"):
-            for length in range(65530, 65537):
-                keys = ["k" * length + "😀", "b"]
-                self.assertTrue(self.keys("\r\n".join(keys).encode(encoding)) == keys)
+        for length in range(65530, 65537):
+            keys = ["k" * length + "😀", "b"]
+            self.assertTrue(self.keys("\r\n".join(keys).encode()) == keys)
 
     def test_exact_keys(self) -> None:
         self.assertEqual(self.keys("\ufeff a\rb \r\n\0\n\n".encode(), "--exact-keys"), ["\ufeff a\rb ", "\0", ""])
 
     def test_keys_in_an_unknown_encoding(self) -> None:
         self.assertIn(b"input:2: not UTF-8", self.call("owners", "nodes", self.file(b"a\n\xfc\n")).stderr)
-        self.rejects("input:1: NUL bytes", "owners", "nodes", self.file("a\n".encode("utf-16-le")))
+        for encoding in ("utf-16", "utf-16-le", "utf-16-be"):
+            self.rejects(": NUL byte", "owners", "nodes", self.file("東京\n".encode(encoding)))
 
     def test_numbers_are_decimal(self) -> None:
         self.assertIn("replica 10", self.output("owners", "nodes", "-", "--replicas", "010"))

@@ -12,8 +12,8 @@ from server_support import HASH, ROOT, ServerTest
 
 class Users(ServerTest):
     def test_files_as_editors_save_them(self) -> None:
-        for encoding, end in (("utf-8-sig", "\n"), ("utf-16", "\r\n"), ("utf-8", "\r")):
-            with self.subTest(encoding):
+        for encoding, end in (("utf-8-sig", "\n"), ("utf-8", "\r\n"), ("utf-8", "\r")):
+            with self.subTest(encoding=encoding, end=end):
                 self.write_users(
                     end.join([f"ann:{HASH} ", " ", "  # note", f"\tzoë : {HASH} # ops"]),
                     encoding,

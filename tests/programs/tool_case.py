@@ -27,8 +27,6 @@ def saved_forms(text: str) -> dict[str, bytes]:
     crlf = text.replace("\n", "\r\n")
     return {
         "byte order mark": text.encode("utf-8-sig"),
-        "UTF-16 LE": f"\ufeff{crlf}".encode("utf-16-le"),
-        "UTF-16 BE": f"\ufeff{crlf}".encode("utf-16-be"),
         "CRLF": crlf.encode(),
         "CR": text.replace("\n", "\r").encode(),
         "no final line ending": text.rstrip("\n").encode(),
