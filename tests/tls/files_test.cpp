@@ -32,11 +32,6 @@ std::string with_line_ending(std::string const& text, std::string const& ending)
   for (char const c : text) changed += c == '\n' ? ending : std::string(1, c);
   return changed;
 }
-std::string utf16(std::string const& text, bool is_little) {
-  std::string wide = is_little ? "\xff\xfe" : "\xfe\xff";
-  for (char const c : text) wide += is_little ? std::string{c, '\0'} : std::string{'\0', c};
-  return wide;
-}
 
 struct tls_files {
   scratch here;
@@ -84,7 +79,8 @@ TEST_CASE_METHOD(tls_files, "an unusable TLS file is rejected with the cause") {
       {good + good.substr(0, 100), "truncated"},
       {good + "-----BEG", "truncated"},
       {good + good.substr(40), "misplaced PEM marker"},
-      {good + std::string(512, '\0'), "zero bytes"},
+      {good + std::string(512, '\0'), "NUL byte"},
+      {std::string("\xff\xfe-\0-\0", 6), "line 1: NUL byte"},
       {good.substr(0, 40) + good.substr(60), "line 1: damaged"},
       {"# " + with_line_ending(good, "\n# "), "is not PEM"},
       {"-----BEGIN PUBLIC KEY-----\nAAAA\n-----END PUBLIC KEY-----\n", "found PUBLIC KEY"},
@@ -104,10 +100,9 @@ TEST_CASE_METHOD(tls_files, "an unusable TLS file is rejected with the cause") {
 TEST_CASE_METHOD(tls_files, "PEM is read as editors save it") {
   std::string const path = files.*GENERATE(&tls::certificate, &tls::key, &tls::authorities);
   std::string const good = load(path);
-  for (std::string const& text :
-       {"\xef\xbb\xbf" + good, with_line_ending(good, "\r\n"), with_line_ending(good, "\r"),
-        with_line_ending(good, " \n\n\t"), with_line_ending(good, " "), "Bag Attributes\n  " + good,
-        utf16(good, false), utf16(with_line_ending(good, "\r\n"), true)}) {
+  for (std::string const& text : {"\xef\xbb\xbf" + good, with_line_ending(good, "\r\n"),
+                                  with_line_ending(good, "\r"), with_line_ending(good, " \n\n\t"),
+                                  with_line_ending(good, " "), "Bag Attributes\n  " + good}) {
     save(path, text);
     CHECK(start().empty());
   }
@@ -117,7 +112,7 @@ TEST_CASE_METHOD(tls_files, "a concatenated bundle keeps every authority") {
   std::string const own = load(ca.file());
   std::string const expired = load(authority{here, "old", {nullptr, -7200, -60}}.file());
   for (std::string const& bundle :
-       {expired + utf16(own, true), expired.substr(0, expired.size() - 1) + own}) {
+       {expired + "\xef\xbb\xbf" + own, expired.substr(0, expired.size() - 1) + own}) {
     save(files.authorities, bundle);
     CHECK(start().empty());
   }

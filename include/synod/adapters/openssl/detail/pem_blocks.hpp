@@ -29,13 +29,13 @@ inline std::string at_line(std::size_t line, std::string_view what) {
   return "line " + std::to_string(line) + ": " + std::string(what);
 }
 
-/// Reduces text to ASCII with LF line endings, in place. PEM needs no other characters, so dropping
-/// them decodes UTF-16 and removes byte order marks, also in a concatenation of different files.
+/// Reduces text to ASCII with LF line endings, in place. PEM needs no other characters, and editors
+/// add invisible ones, such as U+FEFF and no-break spaces.
 inline void reduce_to_ascii(std::string& text) {
   std::size_t size = 0;
   char previous = 0;
   for (char const c : text) {
-    if (c == 0 || static_cast<unsigned char>(c) > 0x7f) continue;
+    if (static_cast<unsigned char>(c) > 0x7f) continue;
     if (c != '\n' || previous != '\r') text[size++] = c == '\r' ? '\n' : c;
     previous = c;
   }

@@ -10,6 +10,7 @@
 #include <openssl/pem.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <cerrno>
 #include <cstddef>
 #include <cstring>
@@ -93,12 +94,14 @@ class pem_file {
   }
 
   std::string split() {
-    bool const may_be_der = text_.starts_with('\x30');
-    bool const has_hole = text_.find(std::string(16, '\0')) != text_.npos;
+    if (text_.starts_with('\x30') && text_.find("-----BEGIN ") == text_.npos)
+      return "looks like DER or PKCS#12: convert it to PEM";
     reduce_to_ascii(text_);
+    if (auto const nul = std::find(text_.begin(), text_.end(), '\0'); nul != text_.end()) {
+      return at_line(1 + static_cast<std::size_t>(std::count(text_.begin(), nul, '\n')),
+                     "NUL byte: damaged, or another encoding; save the file as UTF-8");
+    }
     if (std::string failed = split_pem(text_, blocks_); !failed.empty()) return failed;
-    if (blocks_.empty() && may_be_der) return "looks like DER or PKCS#12: convert it to PEM";
-    if (has_hole) return "is damaged or not PEM: it contains a run of zero bytes";
     if (text_.find_first_not_of(" \t\n") == text_.npos) return "is empty";
     return blocks_.empty() ? "is not PEM: no -----BEGIN line" : "";
   }
