@@ -14,7 +14,7 @@ endif()
 
 # The demo is a folder, and too long for a test.
 file(GLOB demo CONFIGURE_DEPENDS "${CMAKE_CURRENT_SOURCE_DIR}/demo/*.cpp")
-add_executable(synod-demo ${demo} text/escape.cpp text/lines.cpp text/utf8.cpp tool/files.cpp tool/keys.cpp)
+add_executable(synod-demo ${demo} text/escape.cpp text/lines.cpp text/width.cpp tool/files.cpp tool/keys.cpp)
 target_link_libraries(synod-demo PRIVATE synod::synod)
 target_include_directories(synod-demo PRIVATE "${PROJECT_SOURCE_DIR}")
 set_target_properties(synod-demo PROPERTIES SYNOD_OWN_CODE ON)
@@ -25,14 +25,14 @@ set(without_rocksdb $<$<NOT:$<TARGET_EXISTS:synod::rocksdb>>:SYNOD_SERVER_WITHOU
 
 # The tools: every apps/synod-<name>/ is one. Options by CLI11; charts, tables and
 # text are shared.
-if(CLI11_FOUND)
+if(NOT SYNOD_MISSING_tools)
   file(GLOB shared CONFIGURE_DEPENDS
     "${CMAKE_CURRENT_SOURCE_DIR}/plot/*.cpp"
     "${CMAKE_CURRENT_SOURCE_DIR}/table/*.cpp"
     "${CMAKE_CURRENT_SOURCE_DIR}/text/*.cpp"
     "${CMAKE_CURRENT_SOURCE_DIR}/tool/*.cpp")
   add_library(synod-tool-parts STATIC ${shared})
-  target_link_libraries(synod-tool-parts PUBLIC synod::synod CLI11::CLI11)
+  target_link_libraries(synod-tool-parts PUBLIC synod::synod CLI11::CLI11 nlohmann_json::nlohmann_json)
   target_include_directories(synod-tool-parts PUBLIC "${PROJECT_SOURCE_DIR}")
   # Mutants change the inline namespace, so all parts of a program must agree with the compiled library.
   target_compile_definitions(synod-tool-parts PUBLIC $<$<BOOL:${SYNOD_TESTS_MUTANTS}>:SYNOD_MUTANTS=1>)
@@ -47,18 +47,18 @@ if(CLI11_FOUND)
   target_compile_definitions(synod-log PRIVATE ${without_rocksdb})
   target_link_libraries(synod-log PRIVATE $<TARGET_NAME_IF_EXISTS:synod::asio>)
 else()
-  message(STATUS "synod: leaving out the tools and synod-proxy; missing: CLI11")
+  message(STATUS "synod: leaving out the tools and synod-proxy; missing: ${SYNOD_MISSING_tools}")
 endif()
 
 # The proxy: apps/proxy/, over HTTP by Boost.Beast.
-if(CLI11_FOUND AND TARGET synod::asio)
+if(NOT SYNOD_MISSING_tools AND TARGET synod::asio)
   file(GLOB proxy CONFIGURE_DEPENDS "${CMAKE_CURRENT_SOURCE_DIR}/proxy/*.cpp")
   add_executable(synod-proxy ${proxy})
   target_link_libraries(synod-proxy PRIVATE synod::asio synod-tool-parts)
 endif()
 
 # The demo of sharding is a separate program, so that the other does not wait for its node to compile.
-if(CLI11_FOUND AND TARGET synod::asio)
+if(NOT SYNOD_MISSING_tools AND TARGET synod::asio)
   file(GLOB sharded_demo CONFIGURE_DEPENDS "${CMAKE_CURRENT_SOURCE_DIR}/demo/sharded/*.cpp")
   set(demo_parts demo/page.cpp demo/process.cpp demo/resp.cpp demo/screen.cpp)
   add_executable(synod-sharded-demo EXCLUDE_FROM_ALL ${sharded_demo} ${demo_parts})
@@ -66,7 +66,7 @@ if(CLI11_FOUND AND TARGET synod::asio)
 endif()
 
 # What the servers share: apps/daemon/.
-if(CLI11_FOUND AND TARGET synod::asio AND TARGET synod::tls)
+if(NOT SYNOD_MISSING_tools AND TARGET synod::asio AND TARGET synod::tls)
   add_library(synod-daemon-libraries INTERFACE)
   target_link_libraries(synod-daemon-libraries INTERFACE
     synod::asio synod::tls $<TARGET_NAME_IF_EXISTS:synod::rocksdb> synod-tool-parts)

@@ -95,8 +95,8 @@ if(CLI11_FOUND)
     "${PROJECT_SOURCE_DIR}/apps/table/csv.cpp"
     "${PROJECT_SOURCE_DIR}/apps/text/escape.cpp"
     "${PROJECT_SOURCE_DIR}/apps/text/lines.cpp"
-    "${PROJECT_SOURCE_DIR}/apps/text/utf8.cpp")
-  target_link_libraries(synod-draw PRIVATE CLI11::CLI11)
+    "${PROJECT_SOURCE_DIR}/apps/text/width.cpp")
+  target_link_libraries(synod-draw PRIVATE synod::synod CLI11::CLI11)
   target_compile_features(synod-draw PRIVATE cxx_std_20)
   target_include_directories(synod-draw PRIVATE "${PROJECT_SOURCE_DIR}")
 endif()

@@ -24,8 +24,8 @@ if(NOT TARGET protobuf::libprotobuf)
   find_package(Protobuf MODULE QUIET)
 endif()
 
-synod_list_missing(SYNOD_MISSING_etcd_server
-  synod::asio synod::tls CLI11::CLI11 synod-found::nghttp2 protobuf::libprotobuf protobuf::protoc)
+synod_list_missing(SYNOD_MISSING_etcd_server synod::asio synod::tls CLI11::CLI11 nlohmann_json::nlohmann_json
+  synod-found::nghttp2 protobuf::libprotobuf protobuf::protoc)
 if(SYNOD_MISSING_etcd_server AND NOT SYNOD_BUILD_ETCD_SERVER STREQUAL "AUTO")
   message(FATAL_ERROR "synod-etcd needs: ${SYNOD_MISSING_etcd_server}. On Debian: ./dev setup synod-etcd")
 endif()

@@ -54,6 +54,7 @@ set(SYNOD_HEADERS
   synod/base/detail/type_name.hpp
   synod/base/detail/type_origin.hpp
   synod/base/detail/uint128.hpp
+  synod/base/detail/utf8.hpp
   synod/base/detail/temporaries.hpp
   synod/base/error.hpp
   synod/base/fixed_vector.hpp

@@ -1,6 +1,10 @@
 # Dependencies of the programs that the library does not have.
-# Out: CLI11_FOUND, synod-found::crypt, synod-found::lua, and SYNOD_MISSING_server (empty if the server can be built).
+# Out: CLI11_FOUND, synod-found::crypt, synod-found::lua, and SYNOD_MISSING_tools and SYNOD_MISSING_server (empty if
+# those can be built).
 find_package(CLI11 CONFIG QUIET)
+if(NOT TARGET nlohmann_json::nlohmann_json)
+  find_package(nlohmann_json 3.11 CONFIG QUIET)
+endif()
 include(CheckCXXSymbolExists)
 
 # Defines synod-found::NAME if a program can use SYMBOL. A compiler with its own sysroot may be unable
@@ -27,7 +31,7 @@ function(synod_list_missing out)
       list(APPEND missing ${target})
     endif()
   endforeach()
-  list(TRANSFORM missing REPLACE "^(CLI11|synod-found|protobuf)::" "")
+  list(TRANSFORM missing REPLACE "^(CLI11|nlohmann_json|synod-found|protobuf)::" "")
   list(TRANSFORM missing REPLACE "^lua$" "Lua 5.1")
   list(JOIN missing ", " missing)
   set(${out} "${missing}" PARENT_SCOPE)
@@ -52,7 +56,9 @@ block()
   endif()
 endblock()
 
-synod_list_missing(SYNOD_MISSING_server synod::asio synod::tls CLI11::CLI11 synod-found::crypt synod-found::lua)
+synod_list_missing(SYNOD_MISSING_tools CLI11::CLI11 nlohmann_json::nlohmann_json)
+synod_list_missing(SYNOD_MISSING_server
+  synod::asio synod::tls CLI11::CLI11 nlohmann_json::nlohmann_json synod-found::crypt synod-found::lua)
 
 include("${CMAKE_CURRENT_LIST_DIR}/synod-etcd-server.cmake")
 

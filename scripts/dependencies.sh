@@ -77,8 +77,8 @@ expand_groups() {
   for part in "$@"; do
     case $part in
       library) expand_groups cmake ninja compiler boost xxhash ;;
-      server) expand_groups library openssl cli11 crypt lua ;;
-      synod-etcd) expand_groups library openssl cli11 nghttp2 protobuf protoc ;;
+      server) expand_groups library openssl cli11 json crypt lua ;;
+      synod-etcd) expand_groups library openssl cli11 json nghttp2 protobuf protoc ;;
       backends) expand_groups library openssl grpc grpc-plugin protobuf protoc hiredis zookeeper libcurl json ;;
       tests) expand_groups server rocksdb sqlite lmdb range-v3 catch2 ;;
       conan | mypy | ruff | redis-py) printf '%s ' python venv "$part" ;;

@@ -30,7 +30,7 @@ cmd_mutants() {
 }
 
 cmd_fuzz() {
-  need library clang lua openssl nghttp2 protobuf
+  need library clang lua openssl nghttp2 protobuf json
   build fuzz
   local seconds=${1:-60} name targets=()
   for name in tests/fuzz/*.cpp; do

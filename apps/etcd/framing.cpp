@@ -5,6 +5,7 @@
 #include <google/protobuf/io/gzip_stream.h>
 #include <google/protobuf/io/zero_copy_stream_impl_lite.h>
 #include <google/protobuf/util/json_util.h>
+#include <nlohmann/json.hpp>
 
 #include <algorithm>
 #include <array>
@@ -195,13 +196,8 @@ std::optional<std::string> to_json(message const& from) {
 
 // Not through protobuf: the text may quote a request, which need not be UTF-8.
 std::string to_json(rpc_status const& status) {
-  std::string out =
-      "{\"code\":" + std::to_string(static_cast<int>(status.code)) + ",\"message\":\"";
-  for (char const c : status.text) {
-    if (c == '"' || c == '\\') out += '\\';
-    out += c >= ' ' && c <= '~' ? c : ' ';
-  }
-  return out + "\"}";
+  nlohmann::json const out{{"code", static_cast<int>(status.code)}, {"message", status.text}};
+  return out.dump(-1, ' ', true, nlohmann::json::error_handler_t::replace);
 }
 
 std::optional<byte_buffer> encode_response(message const& from, bool is_grpc) {

@@ -7,7 +7,8 @@
 #include <cmath>
 #include <cstddef>
 
-#include "apps/text/utf8.hpp"
+#include "apps/text/width.hpp"
+#include "synod/base/detail/utf8.hpp"
 
 namespace plot {
 
@@ -35,12 +36,9 @@ svg{background:#15181c}text{fill:#dde}
 </style>
 )";
 
-// How many bytes the character at the front has; 0 where it is none that XML allows.
-std::size_t character(std::string_view at) {
-  auto const lead = static_cast<unsigned char>(at.front());
-  bool const control = lead < 0x20 && lead != '\t' && lead != '\n' && lead != '\r';
-  bool const no_character = at.starts_with("\xef\xbf\xbe") || at.starts_with("\xef\xbf\xbf");
-  return control || no_character ? 0 : text::character(at);
+bool is_xml_character(char32_t code) {
+  return code < 0x20 ? code == '\t' || code == '\n' || code == '\r'
+                     : code != 0xfffe && code != 0xffff;
 }
 
 }  // namespace
@@ -48,16 +46,15 @@ std::size_t character(std::string_view at) {
 std::string escaped(std::string_view text) {
   std::string safe;
   while (!text.empty()) {
-    std::size_t const length = character(text);
-    switch (text.front()) {
+    auto const [bytes, code, is_valid] = synod::detail::take_character(text);
+    switch (code) {
       case '<': safe += "&lt;"; break;
       case '>': safe += "&gt;"; break;
       case '&': safe += "&amp;"; break;
       case '"': safe += "&quot;"; break;
       case '\'': safe += "&#39;"; break;
-      default: safe += length == 0 ? text::replacement : text.substr(0, length);
+      default: safe += is_valid && is_xml_character(code) ? bytes : "\ufffd";
     }
-    text.remove_prefix(std::max<std::size_t>(length, 1));
   }
   return safe;
 }

@@ -8,7 +8,7 @@
 #include <utility>
 
 #include "apps/text/escape.hpp"
-#include "apps/text/utf8.hpp"
+#include "apps/text/width.hpp"
 #include "synod/quorum/bounded_search.hpp"
 
 namespace synod_quorum {

@@ -1,17 +1,21 @@
 // SPDX-License-Identifier: BSL-1.0
 #include "apps/table/table.hpp"
 
+#include <nlohmann/json.hpp>
+
 #include <algorithm>
 #include <array>
 #include <charconv>
 #include <cmath>
 #include <cstddef>
 #include <cstdio>
+#include <iomanip>
+#include <sstream>
 #include <string_view>
 #include <utility>
 
 #include "apps/text/escape.hpp"
-#include "apps/text/utf8.hpp"
+#include "apps/text/width.hpp"
 
 namespace table {
 namespace {
@@ -47,9 +51,9 @@ std::string for_csv(cell const& what) {
   std::string text = std::get<std::string>(what);
   if (is_formula(text)) text.insert(text.begin(), '\'');
   if (text.find_first_of("\",\r\n") == std::string::npos) return text;
-  std::string quoted = "\"";
-  for (char const c : text) quoted += c == '"' ? std::string{"\"\""} : std::string{c};
-  return quoted + '"';
+  std::ostringstream quoted;
+  quoted << std::quoted(text, '"', '"');
+  return quoted.str();
 }
 
 std::string for_json(cell const& what) {
@@ -63,24 +67,8 @@ std::string for_json(cell const& what) {
 }  // namespace
 
 std::string json_string(std::string const& what) {
-  std::string made = "\"";
-  for (std::string_view rest = what; !rest.empty();) {
-    std::size_t const length = text::character(rest);
-    if (length == 0) {
-      made += "\\ufffd";
-    } else if (rest[0] == '"' || rest[0] == '\\') {
-      made += std::string{'\\', rest[0]};
-    } else if (char32_t const code = text::code_point(rest.substr(0, length));
-               text::is_control(code)) {
-      std::array<char, 8> escape{};
-      std::snprintf(escape.data(), escape.size(), "\\u%04x", unsigned{code} & 0xffffu);
-      made += escape.data();
-    } else {
-      made += rest.substr(0, length);
-    }
-    rest.remove_prefix(std::max<std::size_t>(length, 1));
-  }
-  return made + '"';
+  // In ASCII, so that no control character or direction control reaches a terminal.
+  return nlohmann::json(what).dump(-1, ' ', true, nlohmann::json::error_handler_t::replace);
 }
 
 writer::writer(std::ostream& out, format how, std::vector<column> columns)

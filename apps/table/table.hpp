@@ -51,7 +51,7 @@ class writer {
   bool first_ = true;
 };
 
-/// A text as a JSON string, quotes included. Bytes that are no UTF-8 become U+FFFD.
+/// A text as a JSON string in ASCII, quotes included. Bytes that are no UTF-8 become U+FFFD.
 std::string json_string(std::string const& what);
 
 }  // namespace table

@@ -8,9 +8,6 @@
 
 namespace text {
 
-/// Whether a code point is a control character, a line separator or a direction control.
-bool is_control(char32_t code);
-
 /// Writes control characters and invalid UTF-8 as `\n`, `\r`, `\t` or `\xNN`. Backslashes are kept,
 /// so escaping twice changes nothing. The result is for display and cannot be decoded.
 std::string escaped(std::string_view raw);

@@ -12,7 +12,7 @@
 #include <utility>
 
 #include "apps/text/escape.hpp"
-#include "apps/text/utf8.hpp"
+#include "synod/base/detail/utf8.hpp"
 
 namespace text {
 namespace {
@@ -88,7 +88,8 @@ bool line_reader::next(line& into) {
       if (into.text.find('\0') != std::string::npos)
         fail("NUL byte: binary data, or another encoding; save the file as UTF-8");
     }
-    if (options_.require_utf8 && !is_utf8(into.text)) fail("invalid UTF-8; save the file as UTF-8");
+    if (options_.require_utf8 && !synod::detail::is_utf8(into.text))
+      fail("invalid UTF-8; save the file as UTF-8");
     if (options_.skip_comments && trimmed(into.text).starts_with('#')) continue;
     if (!options_.trim) return true;
     into.text = std::string{trimmed(into.text)};

@@ -5,7 +5,7 @@
 #include <cstdint>
 #include <utility>
 
-#include "apps/text/utf8.hpp"
+#include "synod/base/detail/utf8.hpp"
 
 namespace tool {
 namespace {
@@ -31,7 +31,7 @@ key_list::key_list(text::source input, key_syntax syntax, warning_handler const&
     if (line.number > max_key_lines) throw bad_input{here() + ": more than 2^26 keys"};
     std::string_view key = is_text ? text::trimmed(line.text) : std::string_view{line.text};
     if (key.ends_with('\r')) key.remove_suffix(1);
-    if (is_text && !text::is_utf8(key) && !std::exchange(warned, true))
+    if (is_text && !synod::detail::is_utf8(key) && !std::exchange(warned, true))
       warn(here() + ": not UTF-8 text; hashing the raw bytes");
     if (is_text && key.empty() && content_.empty()) continue;
     if (syntax == key_syntax::text && with_blanks == 0 && key.size() != line.text.size())

@@ -9,7 +9,7 @@
 
 #include "apps/text/escape.hpp"
 #include "apps/text/lines.hpp"
-#include "apps/text/utf8.hpp"
+#include "synod/base/detail/utf8.hpp"
 
 namespace {
 
@@ -17,7 +17,7 @@ std::string outcome(text::source input) {
   try {
     std::string all;
     for (auto const& line : text::read_lines(std::move(input), {.max_line_bytes = 100})) {
-      if (line.text.empty() || !text::is_utf8(line.text)) std::abort();
+      if (line.text.empty() || !synod::detail::is_utf8(line.text)) std::abort();
       all.append(std::to_string(line.number)).append(line.text).append("\n");
     }
     return all;
@@ -35,7 +35,7 @@ extern "C" int LLVMFuzzerTestOneInput(std::uint8_t const* data, std::size_t size
   if (outcome(bytewise) != outcome(text::from_memory(content, "file"))) std::abort();
 
   std::string const safe = text::escaped(content);
-  if (!text::is_utf8(safe) || safe.find_first_of("\r\n\x1b") != safe.npos) std::abort();
+  if (!synod::detail::is_utf8(safe) || safe.find_first_of("\r\n\x1b") != safe.npos) std::abort();
   if (text::escaped(safe) != safe) std::abort();
   return 0;
 }

@@ -14,9 +14,9 @@ STORE = Path(os.environ.get("SYNOD_TOOLCHAINS") or CACHE / "synod" / "toolchains
 CONDA_PACKAGES = {
     "gcc": "gxx_linux-64",
     "clang": "clangxx libcxx-devel lld",
-    "libraries": "libboost-headers xxhash catch2 cli11 rocksdb benchmark range-v3 openssl libxcrypt lua=5.1",
+    "libraries": "libboost-headers xxhash catch2 cli11 nlohmann_json rocksdb benchmark range-v3 openssl libxcrypt lua=5.1",
     # Separate, because gRPC holds OpenSSL back.
-    "etcd": "libboost-headers xxhash catch2 cli11 range-v3 libgrpc libhiredis libnghttp2 zlib libxcrypt lua=5.1",
+    "etcd": "libboost-headers xxhash catch2 cli11 nlohmann_json range-v3 libgrpc libhiredis libnghttp2 zlib libxcrypt lua=5.1",
     # Header-only, for the targets and standard libraries that have no compiled Catch2.
     "catch2-v2": "catch2<3",
 }

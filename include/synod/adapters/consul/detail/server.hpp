@@ -14,6 +14,7 @@
 #include "synod/adapters/consul/detail/catalog.hpp"
 #include "synod/adapters/consul/detail/lock.hpp"
 #include "synod/base/abi.hpp"
+#include "synod/base/detail/utf8.hpp"
 #include "synod/coordination/detail/follower_states.hpp"
 
 namespace synod::inline SYNOD_ABI::adapters::detail::remote {
@@ -47,7 +48,8 @@ class consul_server final : public server_api {
   }
 
   reply<claim_ptr> make_registration(registry_calls::add const& call, duration ttl) override {
-    if (!is_name(call.service) || !is_utf8(call.details.address) || !is_utf8(call.details.zone))
+    if (!is_name(call.service) || !synod::detail::is_utf8(call.details.address) ||
+        !synod::detail::is_utf8(call.details.zone))
       return reject_name();
     if (call.details.zone.size() > consul_registration::max_meta_bytes)
       return call_status::name_too_long;
@@ -107,7 +109,9 @@ class consul_server final : public server_api {
   /// After a blocking query that has found no change.
   static constexpr duration query_pause = milliseconds(100);
 
-  static bool is_name(std::string const& name) { return is_path(name) && is_utf8(name); }
+  static bool is_name(std::string const& name) {
+    return is_path(name) && synod::detail::is_utf8(name);
+  }
   call_status reject_name() {
     return api_.in.fail(call_status::invalid_argument,
                         "a name must be a relative path in UTF-8, without control characters");

@@ -33,10 +33,6 @@ inline json parse_json(std::string_view text) {
 inline std::string to_text(json const& value) {
   return value.dump(-1, ' ', false, json::error_handler_t::replace);
 }
-inline bool is_utf8(std::string const& text) {
-  json const value = text;
-  return to_text(value) == value.dump(-1, ' ', false, json::error_handler_t::ignore);
-}
 
 inline json const& absent_json() {
   static json const absent;
