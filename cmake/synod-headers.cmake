@@ -1244,6 +1244,7 @@ set(SYNOD_ZOOKEEPER_HEADERS
 
 # What synod::consul and synod::kubernetes share: it needs libcurl and nlohmann/json
 set(SYNOD_HTTP_HEADERS
+  synod/adapters/http/detail/encoding.hpp
   synod/adapters/http/detail/json.hpp
   synod/adapters/http/detail/transfers.hpp
   synod/adapters/http/detail/api.hpp

@@ -149,6 +149,20 @@ TEST_CASE("Consul's instances fall back on their node, and keep the ratios of th
   CHECK(remote::parse_json(std::string(100, '[') + std::string(100, ']')).is_discarded());
 }
 
+TEST_CASE("any bytes pass through a URL and through base64") {
+  std::string const bytes("/a-._~//% \0\xff", 12);
+  CHECK(remote::percent_encoded(bytes) == "/a-._~//%25%20%00%FF");
+  for (std::size_t size = 0; size <= bytes.size(); ++size) {
+    std::string const part = bytes.substr(0, size);
+    CHECK(remote::percent_decoded(remote::percent_encoded(part)) == part);
+    CHECK(remote::from_base64(remote::to_base64(part)) == part);
+  }
+  CHECK(remote::percent_decoded("%zz+%4") == "%zz+%4");
+  CHECK(remote::to_base64("a") == "YQ==");
+  CHECK(remote::from_base64("YWI") == "ab");
+  CHECK(remote::from_base64("YQ!YQ") == "a");
+}
+
 TEST_CASE("EndpointSlices list each ready pod once") {
   auto const slices = remote::parse_json(R"([
       {"addressType": "IPv6", "ports": [{"name": "web", "port": 80}, {"name": "admin", "port": 81}],

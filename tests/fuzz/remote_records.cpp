@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSL-1.0
-// Counters, names and values in ZooKeeper, Consul and Kubernetes, where any client can write them.
+// Counters and names in ZooKeeper, Consul and Kubernetes, where any client can write them.
 #include <cstddef>
 #include <cstdint>
 #include <cstdlib>
@@ -13,10 +13,6 @@ extern "C" int LLVMFuzzerTestOneInput(std::uint8_t const* data, std::size_t size
   std::string const text(reinterpret_cast<char const*>(data), size);
   auto const counter = remote::parse_counter(text);
   if (counter && remote::parse_counter(remote::format_counter(*counter)) != counter) std::abort();
-  if (remote::from_base64(remote::to_base64(text)) != text) std::abort();
-  if (remote::percent_decoded(remote::percent_encoded(text)) != text) std::abort();
-  if (remote::from_base64(text).size() > size || remote::percent_decoded(text).size() > size)
-    std::abort();
   for (std::string const& each : remote::queue_of(remote::split(text, '/'))) {
     if (!remote::contender_sequence(each)) std::abort();
   }

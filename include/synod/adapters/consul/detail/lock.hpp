@@ -10,6 +10,7 @@
 #include <utility>
 
 #include "synod/adapters/consul/detail/store.hpp"
+#include "synod/adapters/http/detail/encoding.hpp"
 #include "synod/base/abi.hpp"
 
 namespace synod::inline SYNOD_ABI::adapters::detail::remote {

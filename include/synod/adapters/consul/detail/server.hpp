@@ -13,6 +13,7 @@
 #include "synod/adapters/consul/consul_options.hpp"
 #include "synod/adapters/consul/detail/catalog.hpp"
 #include "synod/adapters/consul/detail/lock.hpp"
+#include "synod/adapters/http/detail/encoding.hpp"
 #include "synod/base/abi.hpp"
 #include "synod/base/detail/utf8.hpp"
 #include "synod/coordination/detail/follower_states.hpp"

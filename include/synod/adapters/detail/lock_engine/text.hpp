@@ -4,10 +4,14 @@
 
 #include "synod/base/detail/suspend_macros.inc"
 
+#include <boost/uuid/uuid.hpp>
+#include <boost/uuid/uuid_io.hpp>
+
 #include <algorithm>
 #include <charconv>
 #include <cstddef>
 #include <cstdint>
+#include <cstring>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -53,73 +57,17 @@ inline bool is_path(std::string_view name) {
 }
 
 inline std::string random_uuid() {
-  std::string text = "xxxxxxxx-xxxx-xxxx-xxxx-xxxxxxxxxxxx";
-  std::uint64_t bits = 0;
-  int used = 0;
-  for (char& c : text) {
-    if (c == '-') continue;
-    bits = used++ % 16 == 0 ? random_bits() : bits >> 4;
-    c = "0123456789abcdef"[bits & 15];
-  }
-  return text;
+  // Boost's generator would add Boost.Random to every user's compilation.
+  std::uint64_t const bits[] = {random_bits(), random_bits()};
+  boost::uuids::uuid id{};
+  std::memcpy(id.begin(), bits, sizeof bits);
+  return boost::uuids::to_string(id);
 }
 
 /// Folds `text` into a hash of a sequence.
 inline std::uint64_t hash_with(std::uint64_t hash, std::string_view text) {
   for (char const c : text) hash = mix64(hash) + static_cast<unsigned char>(c);
   return mix64(hash + text.size() + 1);
-}
-
-/// RFC 3986. Slashes stay.
-inline std::string percent_encoded(std::string_view bytes) {
-  std::string text;
-  for (char const c : bytes) {
-    bool const is_letter = (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z');
-    if (is_letter || (c >= '-' && c <= '9') || c == '_' || c == '~') {
-      text += c;
-    } else {
-      auto const byte = static_cast<unsigned char>(c);
-      text += {'%', "0123456789ABCDEF"[byte >> 4], "0123456789ABCDEF"[byte & 15]};
-    }
-  }
-  return text;
-}
-/// A `%` that begins no escape stays.
-inline std::string percent_decoded(std::string_view text) {
-  std::string bytes;
-  for (std::size_t i = 0; i < text.size(); ++i) {
-    bool const may_be_escape = text[i] == '%' && i + 2 < text.size();
-    int const byte = may_be_escape ? to_number<int>(text.substr(i + 1, 2), 16).value_or(-1) : -1;
-    bytes += byte < 0 ? text[i] : static_cast<char>(byte);
-    if (byte >= 0) i += 2;
-  }
-  return bytes;
-}
-
-inline constexpr std::string_view base64_digits =
-    "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
-
-inline std::string to_base64(std::string_view bytes) {
-  std::string text;
-  std::uint32_t bits = 0;
-  int count = 0;
-  for (char const c : bytes) {
-    bits = (bits << 8) | static_cast<unsigned char>(c);
-    for (count += 8; count >= 6; count -= 6) text += base64_digits[(bits >> (count - 6)) & 63];
-  }
-  if (count != 0) text += base64_digits[(bits << (6 - count)) & 63];
-  return text.append((4 - text.size() % 4) % 4, '=');
-}
-/// Stops at the padding, or at any other character that is no digit.
-inline std::string from_base64(std::string_view text) {
-  std::string bytes;
-  std::size_t bits = 0;
-  int count = 0;
-  for (char const c : text.substr(0, text.find_first_not_of(base64_digits))) {
-    bits = (bits << 6) | base64_digits.find(c);
-    for (count += 6; count >= 8; count -= 8) bytes += static_cast<char>(bits >> (count - 8));
-  }
-  return bytes;
 }
 
 }  // namespace synod::inline SYNOD_ABI::adapters::detail::remote

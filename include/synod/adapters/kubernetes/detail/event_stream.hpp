@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "synod/adapters/http/detail/api.hpp"
+#include "synod/adapters/http/detail/encoding.hpp"
 #include "synod/base/abi.hpp"
 
 namespace synod::inline SYNOD_ABI::adapters::detail::remote {

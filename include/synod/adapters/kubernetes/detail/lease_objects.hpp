@@ -13,6 +13,7 @@
 #include <string>
 #include <utility>
 
+#include "synod/adapters/http/detail/encoding.hpp"
 #include "synod/adapters/kubernetes/detail/lease_watch.hpp"
 #include "synod/adapters/kubernetes/detail/objects.hpp"
 #include "synod/base/abi.hpp"

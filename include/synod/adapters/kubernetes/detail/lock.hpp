@@ -10,6 +10,7 @@
 #include <string>
 #include <utility>
 
+#include "synod/adapters/http/detail/encoding.hpp"
 #include "synod/adapters/kubernetes/detail/lease_objects.hpp"
 #include "synod/base/abi.hpp"
 
