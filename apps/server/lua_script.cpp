@@ -2,9 +2,11 @@
 #include "apps/server/lua_script.hpp"
 
 #include <openssl/sha.h>
+#include <boost/algorithm/hex.hpp>
 
 #include <algorithm>
 #include <array>
+#include <iterator>
 #include <mutex>
 
 #include "apps/server/commands.hpp"
@@ -295,9 +297,8 @@ bool run(script const& what) {
 std::string sha1_hex(std::string_view text) {
   std::array<unsigned char, SHA_DIGEST_LENGTH> digest{};
   SHA1(reinterpret_cast<unsigned char const*>(text.data()), text.size(), digest.data());
-  constexpr char digits[] = "0123456789abcdef";
   std::string hex;
-  for (unsigned char const each : digest) hex.append({digits[each >> 4], digits[each & 15]});
+  boost::algorithm::hex_lower(digest, std::back_inserter(hex));
   return hex;
 }
 

@@ -5,6 +5,7 @@
 
 #include "synod/base/detail/suspend_macros.inc"
 
+#include <charconv>
 #include <concepts>
 #include <cstdint>
 #include <string>
@@ -22,14 +23,9 @@ inline constexpr std::string_view joined_at_note = "joined at";
 
 inline log_position parse_join_position(std::string_view text) noexcept {
   log_position at;
-  std::uint64_t* number = &at.index.value;
-  for (char const digit : text) {
-    if (digit == ' ') {
-      number = &at.ballot.value;
-    } else {
-      *number = 10 * *number + static_cast<std::uint64_t>(digit - '0');
-    }
-  }
+  char const* const end = text.data() + text.size();
+  char const* const space = std::from_chars(text.data(), end, at.index.value).ptr;
+  if (space != end) std::from_chars(space + 1, end, at.ballot.value);
   return at;
 }
 
