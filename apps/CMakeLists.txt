@@ -117,7 +117,7 @@ if(NOT SYNOD_MISSING_etcd_server)
   file(GLOB etcd CONFIGURE_DEPENDS "${CMAKE_CURRENT_SOURCE_DIR}/etcd/*.cpp")
   add_executable(synod-etcd ${etcd})
   target_link_libraries(synod-etcd PRIVATE synod-daemon synod-library-node synod-library-coordination_rules
-    synod-etcd-messages synod-found::nghttp2)
+    synod-etcd-messages synod-found::nghttp2 absl::time)
   configure_file(etcd/synod-etcd-import "${CMAKE_RUNTIME_OUTPUT_DIRECTORY}/synod-etcd-import" COPYONLY)
   if(SYNOD_INSTALL)
     install(PROGRAMS etcd/synod-etcd-import TYPE BIN COMPONENT programs)

@@ -1,5 +1,6 @@
 # Dependencies of the program synod-etcd.
-# Out: synod-found::nghttp2, protobuf::libprotobuf, protobuf::protoc, and SYNOD_MISSING_etcd_server (empty if it can be built).
+# Out: synod-found::nghttp2, protobuf::libprotobuf, protobuf::protoc, absl::time, and SYNOD_MISSING_etcd_server
+# (empty if it can be built).
 set(SYNOD_BUILD_ETCD_SERVER AUTO CACHE STRING "Build synod-etcd with the programs: ON, OFF or AUTO (if found)")
 if(NOT SYNOD_BUILD_ETCD_SERVER)
   set(SYNOD_MISSING_etcd_server "-DSYNOD_BUILD_ETCD_SERVER=ON")
@@ -23,9 +24,12 @@ endif()
 if(NOT TARGET protobuf::libprotobuf)
   find_package(Protobuf MODULE QUIET)
 endif()
+if(NOT TARGET absl::time)
+  find_package(absl CONFIG QUIET)
+endif()
 
 synod_list_missing(SYNOD_MISSING_etcd_server synod::asio synod::tls CLI11::CLI11 nlohmann_json::nlohmann_json
-  synod-found::nghttp2 protobuf::libprotobuf protobuf::protoc)
+  synod-found::nghttp2 protobuf::libprotobuf protobuf::protoc absl::time)
 if(SYNOD_MISSING_etcd_server AND NOT SYNOD_BUILD_ETCD_SERVER STREQUAL "AUTO")
   message(FATAL_ERROR "synod-etcd needs: ${SYNOD_MISSING_etcd_server}. On Debian: ./dev setup synod-etcd")
 endif()

@@ -28,6 +28,7 @@ lua           | liblua5.1-0-dev       | /usr/include/lua5.1/lua.h           | sy
 nghttp2       | libnghttp2-dev        | /usr/include/nghttp2/nghttp2.h      | synod-found::nghttp2
 protobuf      | libprotobuf-dev       | /usr/include/google/protobuf/any.h  | protobuf::libprotobuf
 protoc        | protobuf-compiler     | protoc                              | protobuf::protoc
+abseil        | libabsl-dev           | /usr/include/absl/time/time.h       | absl::time
 grpc          | libgrpc++-dev         | /usr/include/grpcpp/grpcpp.h        | SYNOD_GRPC_HEADER
 grpc-plugin   | protobuf-compiler-grpc | grpc_cpp_plugin                    | SYNOD_GRPC_PLUGIN
 hiredis       | libhiredis-dev        | /usr/include/hiredis/hiredis.h      | synod-found::hiredis
@@ -78,7 +79,7 @@ expand_groups() {
     case $part in
       library) expand_groups cmake ninja compiler boost xxhash ;;
       server) expand_groups library openssl cli11 json crypt lua ;;
-      synod-etcd) expand_groups library openssl cli11 json nghttp2 protobuf protoc ;;
+      synod-etcd) expand_groups library openssl cli11 json nghttp2 protobuf protoc abseil ;;
       backends) expand_groups library openssl grpc grpc-plugin protobuf protoc hiredis zookeeper libcurl json ;;
       tests) expand_groups server rocksdb sqlite lmdb range-v3 catch2 ;;
       conan | mypy | ruff | redis-py) printf '%s ' python venv "$part" ;;

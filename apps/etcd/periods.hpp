@@ -2,15 +2,14 @@
 // Numbers and periods as etcd's flags write them.
 #pragma once
 
-#include <algorithm>
+#include <absl/time/time.h>
+
 #include <charconv>
 #include <chrono>
 #include <cstdint>
-#include <iterator>
 #include <optional>
 #include <string>
 #include <string_view>
-#include <utility>
 
 namespace synod_etcd {
 
@@ -22,24 +21,14 @@ std::optional<Number> take_number(std::string_view& text) {
   return wrong == std::errc{} ? std::optional{number} : std::nullopt;
 }
 
-/// Such as 1h30m. As in etcd, a plain number counts hours.
+/// Such as 1h30m or 1.5h, rounded up. As in etcd, a plain number counts hours.
 inline std::optional<std::chrono::milliseconds> read_period(std::string text) {
-  using namespace std::chrono_literals;
-  constexpr std::pair<std::string_view, std::chrono::milliseconds> units[] = {
-      {"ms", 1ms}, {"s", 1s}, {"m", 1min}, {"h", 1h}};
   if (text.find_first_not_of("0123456789") == std::string::npos) text += 'h';
-  std::chrono::milliseconds sum{};
-  for (std::string_view rest = text; !rest.empty();) {
-    auto const number = take_number(rest);
-    auto const* const unit =
-        std::find_if(std::begin(units), std::end(units),
-                     [&](auto const& each) { return rest.starts_with(each.first); });
-    if (!number || unit == std::end(units)) return std::nullopt;
-    rest.remove_prefix(unit->first.size());
-    sum += *number * unit->second;
-    if (sum > 100'000h) return std::nullopt;
-  }
-  return sum;
+  absl::Duration period;
+  if (!absl::ParseDuration(text, &period) || period < absl::ZeroDuration() ||
+      period > absl::Hours(100'000))
+    return std::nullopt;
+  return absl::ToChronoMilliseconds(absl::Ceil(period, absl::Milliseconds(1)));
 }
 
 }  // namespace synod_etcd
