@@ -31,7 +31,9 @@ def others(ours):
     libraries = sorted(name for name in names if name.startswith(as_one))
     found = collections.defaultdict(list)
     # <openssl/bio.h> needs time_t, which is visible only if a header that includes <time.h> comes first.
-    for name in dict.fromkeys([*standard, "boost/config.hpp", "openssl/crypto.h", *libraries]):
+    # Beast and Multiprecision share the declarations of ContainerHash.
+    shared = ["boost/config.hpp", "boost/container_hash/hash_fwd.hpp", "openssl/crypto.h"]
+    for name in dict.fromkeys([*standard, *shared, *libraries]):
         submodule = next(filter(name.startswith, as_one), name)
         found[submodule] += [folder / name for folder in folders if (folder / name).is_file()][:1]
     return found.values()
