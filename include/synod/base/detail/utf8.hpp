@@ -6,6 +6,7 @@
 
 #include <boost/locale/utf.hpp>
 
+#include <cstddef>
 #include <string_view>
 
 #include "synod/base/abi.hpp"
@@ -25,7 +26,8 @@ inline utf8_character take_character(std::string_view& text) noexcept {
   char const* end = text.data();
   utf::code_point const code = utf::utf_traits<char>::decode(end, end + text.size());
   utf8_character taken{text.substr(0, 1)};
-  if (code != utf::illegal && code != utf::incomplete) taken = {{text.data(), end}, code, true};
+  if (code != utf::illegal && code != utf::incomplete)
+    taken = {text.substr(0, static_cast<std::size_t>(end - text.data())), code, true};
   text.remove_prefix(taken.bytes.size());
   return taken;
 }
