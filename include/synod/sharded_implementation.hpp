@@ -13,7 +13,6 @@
 #if SYNOD_SUPPORTED_SYSTEM
 
 #include "synod/adapters/asio/detail/host_definitions.ipp"
-#include "synod/adapters/asio/running_host.hpp"  // released programs rely on it
 #include "synod/detail/library/coordination_calls.ipp"
 #include "synod/detail/library/coordination_handles.ipp"
 #include "synod/detail/library/coordination_rules.ipp"

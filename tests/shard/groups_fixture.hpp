@@ -119,7 +119,6 @@ class world final : adapters::detail::node_driver {
     }
     void publish(space_report const&) override {}
     void on_elected(group_id) override { ++net.elections; }
-    bool has_older_peers() const override { return false; }
     version_goal const& wanted_version() const override {
       static version_goal const original;
       return original;

@@ -33,7 +33,7 @@ struct service_status {
   /// What needs an operator, even if the service serves: members that are down, shards that are
   /// short of replicas, and a full quota, disk or log. Empty if the node knows of nothing.
   std::string degraded{};
-  /// The newest `protocol_version` of each connected member, by ID. Empty from a node of 0.2.0.
+  /// The newest `protocol_version` of each connected member, by ID.
   std::map<std::uint64_t, std::uint32_t> protocols{};
   /// No majority has confirmed this status, so it is one node's view, and may be out of date.
   /// `is_settled` is then false.

@@ -8,7 +8,6 @@ namespace synod::test::shard_sim {
 using namespace detail::sharding;
 
 local_program describe(program which) {
-  if (which == program::without_schemas) return program_of<plain_bank>().without_schemas();
   return which == program::plain ? program_of<plain_bank>() : program_of<coordinated_bank>();
 }
 state_factory state_factory_of(program which, ledger initial, transaction_limits const& limits) {

@@ -40,8 +40,7 @@ struct bank_client : sharded<coordinated_bank> {
   explicit bank_client(detail::sharding::shard_calls& to) : sharded(to) {}
 };
 
-/// `without_schemas` is `plain` as 0.2.0 describes it.
-enum class program : std::uint8_t { without_schemas, plain, coordinated };
+enum class program : std::uint8_t { plain, coordinated };
 
 detail::sharding::local_program describe(program which);
 detail::sharding::state_factory state_factory_of(program which, ledger initial,

@@ -299,9 +299,7 @@ class seeded_run final : private state_observer {
   shard_world world_;
   identity_oracle identity_{world_, &hosts_};
   shard_features features_ = detail::node_sim::draw_features<shard_features>(world_);
-  program program_ = features_.has_coordination ? program::coordinated
-                     : world_.one_in(3)         ? program::without_schemas
-                                                : program::plain;
+  program program_ = features_.has_coordination ? program::coordinated : program::plain;
   coordination_users coordination_{world_};
   shard_hosts_setup setup_ = random_setup();
   shard_hosts hosts_{world_, setup_};

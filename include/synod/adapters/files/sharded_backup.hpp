@@ -71,7 +71,7 @@ inline std::uint64_t index_in(image_chunk const& chunk) {
 
 struct verified_backup {
   sharded_backup_info info;
-  std::uint64_t cluster_id = 0;  ///< 0 in the backups of releases before 0.3.0
+  std::uint64_t cluster_id = 0;  ///< 0 if the file does not name its cluster
 };
 
 /// Calls `visit(manifest, chunk)`, which must change nothing for good: damage may follow.
@@ -140,7 +140,7 @@ inline sharded_backup_info save_shards(image_transfer& from, std::vector<machine
                                        sharded_backup_options const& wanted) {
   constexpr int max_attempts = 4;
   std::uint32_t const shards = backup_step(path, "connecting", from.connect());
-  node_view const seen = backup_step(path, "connecting", from.view_of_any_release());
+  node_view const seen = backup_step(path, "connecting", from.view());
   auto const missing =
       backup_step(path, "reaching the shards", from.exclude_unavailable(seen.lost_shards));
   if (!missing.empty() && (!wanted.skips_unavailable_shards || missing.size() == shards)) {
@@ -156,7 +156,7 @@ inline sharded_backup_info save_shards(image_transfer& from, std::vector<machine
   for (group_id const shard : missing) contents.image_bytes[shard] = 0;
   for (int attempt = 1;; ++attempt) {
     std::size_t omitted = 0;
-    if (wanted.skips_unavailable_shards && seen.is_current)
+    if (wanted.skips_unavailable_shards)
       omitted = backup_step(path, "listing the transactions", from.pass_undecidable());
     auto saved = save_images(from, contents, seen.best_id(), path, attempt < max_attempts);
     if (!saved) continue;
@@ -181,7 +181,7 @@ inline void require_eras(image_transfer const& to, std::string const& path) {
   if (status == call_status::not_understood) {
     throw_backup_error(path,
                        "the service cannot begin an era until all its nodes have connected with "
-                       "this release and one state machine; start, upgrade or remove the others");
+                       "one state machine; start, upgrade or remove the others");
   }
   backup_step<void>(path, "checking the shards", status);
 }

@@ -20,6 +20,9 @@ using byte_view = std::span<std::byte const>;
 using group_id = std::uint32_t;
 inline constexpr group_id metadata_group = UINT32_MAX;
 
+/// The protocol that shards and nodes store. The later ones have changed only what is sent.
+inline constexpr std::uint32_t stored_protocol = 9;
+
 /// A replica's ID within its Raft group. A node that gets a group again has a higher generation.
 /// Node IDs are below 2^32.
 constexpr node_id replica_id(node_id node, std::uint32_t generation) noexcept {

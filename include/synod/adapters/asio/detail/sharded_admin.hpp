@@ -41,7 +41,8 @@ class sharded_admin final : public admin_backend, private host_runner, private s
 
   reply<service_status> status() override {
     auto const seen = review().view();
-    auto const now = placement(seen);
+    if (!seen) return seen.status();
+    auto const now = placement(*seen);
     if (!now) return now.status();
     service_status all{{}, now->is_balanced, now->obstacle, *now};
     all.is_stale = !now->metadata.has_majority;
@@ -58,9 +59,7 @@ class sharded_admin final : public admin_backend, private host_runner, private s
       unavailable += each.has_majority ? 0U : 1U;
       short_shards += !each.has_majority || std::ranges::any_of(each.nodes, is_down) ? 1U : 0U;
     }
-    all.degraded = synod::detail::degradation_text(down, seen ? seen->shortage : std::string{},
-                                                   short_shards, unavailable);
-    if (!seen) return all;
+    all.degraded = synod::detail::degradation_text(down, seen->shortage, short_shards, unavailable);
     for (auto const& [node, protocol] : seen->protocols) all.protocols[node.value] = protocol;
     return all;
   }
@@ -138,34 +137,28 @@ class sharded_admin final : public admin_backend, private host_runner, private s
     });
   }
   /// From the metadata group, or else from one node.
-  reply<cluster_status> placement(reply<sharding::node_view> const& seen) const {
-    if (seen.status() == call_status::not_understood) return shard_admin::status();
-    if (!seen) return seen.status();
+  reply<cluster_status> placement(sharding::node_view const& seen) const {
     auto const agreed = shard_admin::status();
-    auto found = agreed
-                     ? agreed
-                     : sharding::metadata::read_status(
-                           sharding::to_bytes(sharding::metadata::map_report{true, 0, seen->map}),
-                           seen->health);
+    auto found = agreed ? agreed
+                        : sharding::metadata::read_status(
+                              sharding::to_bytes(sharding::metadata::map_report{true, 0, seen.map}),
+                              seen.health);
     if (!found) return found;
     cluster_status now = *std::move(found);
     if (!agreed) {
       now.metadata.has_majority = now.is_balanced = false;
       now.obstacle = "the metadata group does not respond, so this is the view of node " +
-                     std::to_string(seen->node.value) +
+                     std::to_string(seen.node.value) +
                      "; start its nodes, or see `synodctl recover --help`";
     }
     for (std::uint32_t shard = 0; shard < now.shards.size(); ++shard)
-      now.shards[shard].is_lost = std::ranges::binary_search(seen->lost_shards, shard);
+      now.shards[shard].is_lost = std::ranges::binary_search(seen.lost_shards, shard);
     for (shard_node_status& each : now.nodes)
-      each.is_lost = std::ranges::count(seen->lost_nodes, node_id{each.id}) != 0;
+      each.is_lost = std::ranges::count(seen.lost_nodes, node_id{each.id}) != 0;
     return now;
   }
   sharding::machine_versions versions(std::string const& path) const {
-    auto seen = review().view();
-    if (seen.status() != call_status::not_understood)
-      return sharding::backup_step(path, "connecting", std::move(seen)).versions;
-    return sharding::backup_step(path, "connecting", ask_leader(sharding::metadata_group)).versions;
+    return sharding::backup_step(path, "connecting", review().view()).versions;
   }
   reply<leader_report> ask_leader(sharding::group_id group) const {
     return sharding::wait_for_step<leader_report>(runner_, {}, [&](auto const& then) {

@@ -25,7 +25,6 @@
 #include "synod/adapters/asio/detail/node_shell.hpp"
 #include "synod/adapters/asio/detail/sharded_host.hpp"
 #include "synod/adapters/asio/detail/thread_background.hpp"
-#include "synod/adapters/asio/large_machine.hpp"  // released programs rely on it
 #include "synod/adapters/asio/status_pages.hpp"
 #include "synod/adapters/files/shared_log.hpp"
 #include "synod/base/abi.hpp"

@@ -149,8 +149,7 @@ class image_server {
       }));
     }
     image& held = images_[request.image];
-    held.ttl = limits.image_ttl;
-    if (request.offset != 0) held.ttl = std::min(held.ttl, seconds(request.offset));
+    held.ttl = std::min<duration>(limits.image_ttl, seconds(request.offset));
     if (held.shards.contains(shard)) return;
 
     std::vector<group_machine const*> states;

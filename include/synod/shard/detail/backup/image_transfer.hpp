@@ -46,14 +46,6 @@ class image_transfer {
     });
   }
   reply<node_view> view() const { return review().view(); }
-  /// From a release before 0.3.0, it is empty. Such a node first waits for the metadata group.
-  reply<node_view> view_of_any_release() const {
-    auto seen = view();
-    bool const is_old = seen.status() == call_status::not_understood ||
-                        seen.status() == call_status::shard_unavailable ||
-                        seen.status() == call_status::timed_out;
-    return is_old ? node_view{} : seen;
-  }
   /// `shards` is sorted.
   void restrict_to(std::vector<group_id> shards) { shards_ = std::move(shards); }
   bool includes(group_id shard) const { return std::ranges::binary_search(shards_, shard); }
@@ -136,29 +128,22 @@ class image_transfer {
     // The images belong to one instant only if no shard has lost its lock.
     auto const unlocked =
         wait<responses>([&](auto const& then) { held->commit({}, options_, then); });
-    if (pinned.status() == call_status::not_understood) return capture_in_replicas();
     keep_alive_ = std::make_shared<std::vector<group_id>>(shards_);
     keep_alive(runner_.calls(), keep_alive_, image_);
     return pinned ? unlocked.status() : pinned.status();
   }
   /// `not_found`: the image is gone.
   reply<std::uint64_t> size_of(group_id shard) {
-    if (kept_ == kept_images::replicated) return captured_sizes_.at(shard);
     return poll<std::uint64_t>(shard, pinned_image{image_step::measure, image_});
   }
   reply<byte_string> read(group_id shard, std::uint64_t offset) {
-    if (kept_ == kept_images::replicated)
-      return poll<byte_string>(shard, read_image{image_, offset, backup_chunk_bytes});
     return poll<byte_string>(shard, pinned_image{image_step::read, image_, {}, offset});
   }
   reply<void> write(image_chunk const& chunk) {
     return command(chunk.shard, write_image{image_, chunk.offset, chunk.bytes});
   }
-  /// After the shard's last chunk. Older nodes decode the image in `load` instead.
-  reply<void> stage(group_id shard) {
-    reply<void> const outcome = command(shard, stage_image{image_});
-    return outcome.status() == call_status::not_understood ? call_status::done : outcome.status();
-  }
+  /// After the shard's last chunk.
+  reply<void> stage(group_id shard) { return command(shard, stage_image{image_}); }
   reply<void> stage_empty(group_id shard) { return command(shard, stage_image{image_, true}); }
   /// Makes the written images the states of the shards, all in one transaction.
   /// That begins an era, unless `floor` is 0.
@@ -189,17 +174,6 @@ class image_transfer {
         each.locks.insert(each.locks.end(), found->second.begin(), found->second.end());
     }
     return work;
-  }
-  /// For nodes before `history_version`: every replica saves its state, in its node's thread.
-  call_status capture_in_replicas() {
-    drop_images();
-    kept_ = kept_images::replicated;
-    auto const sizes = wait<std::vector<std::uint64_t>>([&](auto const& then) {
-      runner_.run(on_whole_shards(action::capture), options_, decode_each(then));
-    });
-    for (std::size_t place = 0; sizes && place < shards_.size(); ++place)
-      captured_sizes_[shards_[place]] = (*sizes)[place];
-    return sizes.status();
   }
   /// A node gets no other request while the shards of the others are read.
   static void keep_alive(shard_calls& calls, std::weak_ptr<std::vector<group_id>> const& shards,
@@ -276,7 +250,6 @@ class image_transfer {
   std::uint64_t image_ = 0;
   std::vector<group_id> shards_;
   std::map<group_id, std::vector<lock_request>> passed_;
-  std::map<group_id, std::uint64_t> captured_sizes_;
   std::shared_ptr<std::vector<group_id>> keep_alive_;
   kept_images kept_ = kept_images::none;
 };

@@ -3,7 +3,6 @@
 #pragma once
 
 #include <utility>
-#include <variant>
 
 #include "synod/base/abi.hpp"
 #include "synod/shard/cluster_status.hpp"
@@ -56,24 +55,14 @@ class admin_request {
   admin_request(shard_calls& calls, call_options options)
       : calls_(&calls), options_(std::move(options)), started_(calls.clock().now()) {}
 
+  /// Waits for the map first, because a new cluster has none for a moment.
   void change(command const& request, completion<void> const& then) const {
-    if (std::holds_alternative<update_nodes>(request) ||
-        std::holds_alternative<cancel_drain>(request)) {
-      return view([self = *this, request, then](reply<node_view> const& seen) {
-        if (!seen) return then(seen.status());
-        seen->is_current ? self.propose(request, then) : then(call_status::not_understood);
-      });
-    }
-    if (!std::holds_alternative<set_address>(request) &&
-        !std::holds_alternative<prefer_leader>(request))
-      return propose(request, then);
-    // Older replicas would not apply it.
-    ask(read_health{}, [self = *this, request, then](call_status found, byte_view bytes) {
-      if (found != call_status::done) return then(found);
-      auto const health = synod::decode<std::pair<bool, cluster_health>>(bytes);
-      if (!health || !health->second.is_upgraded) return then(call_status::not_understood);
-      self.propose(request, then);
-    });
+    ask(await_map{},
+        [self = *this, bytes = command_bytes(request), then](call_status ready, byte_view) {
+          if (ready != call_status::done) return then(ready);
+          self.send(delivery::exactly_once, bytes,
+                    [then](call_status status, byte_view) { then(status); });
+        });
   }
   void view(completion<node_view> const& then) const {
     ask_bytes({node_view_query.begin(), node_view_query.end()},
@@ -85,7 +74,7 @@ class admin_request {
   }
   void report(completion<cluster_status> const& then) const {
     ask(read_health{}, [self = *this, then](call_status found, byte_view bytes) {
-      if (found != call_status::done && found != call_status::not_understood) return then(found);
+      if (found != call_status::done) return then(found);
       auto const health = synod::decode<std::pair<bool, cluster_health>>(bytes);
       self.send(delivery::question, query_bytes(read_map{}),
                 [then, known = health ? health->second : cluster_health{}](call_status status,
@@ -100,15 +89,6 @@ class admin_request {
   }
 
  private:
-  /// Waits for the map first, because a new cluster has none for a moment.
-  void propose(command const& request, completion<void> const& then) const {
-    ask(await_map{},
-        [self = *this, bytes = command_bytes(request), then](call_status ready, byte_view) {
-          if (ready != call_status::done) return then(ready);
-          self.send(delivery::exactly_once, bytes,
-                    [then](call_status status, byte_view) { then(status); });
-        });
-  }
   void ask(query const& request, shard_calls::response_handler const& then) const {
     ask_bytes(query_bytes(request), then);
   }

@@ -18,7 +18,7 @@
 
 namespace synod::inline SYNOD_ABI::detail::sharding {
 
-/// From `schema_version` on. The first node that gets it responds, whichever group it is for.
+/// The first node that gets it responds, whichever group it is for.
 inline constexpr std::array node_view_query{std::byte{0xfd}};
 
 /// Begins a query that gives a `restore_notice` to the leader of the metadata group. Only for
@@ -31,7 +31,7 @@ struct node_view {
   std::vector<std::byte> map;
   cluster_health health;
   bool reaches_metadata_group = false;
-  bool is_current = false;  ///< all nodes know `schema_version`
+  bool is_current = true;  ///< constant; clients of protocol 10 require it
   machine_versions versions;
   std::uint64_t cluster_id = 0;  ///< 0 until the bootstrap is complete
   std::uint64_t origin = 0;      ///< a hash of the initial nodes

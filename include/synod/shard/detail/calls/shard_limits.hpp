@@ -59,7 +59,7 @@ class shard_limits {
   }
 
  private:
-  /// A new group logs its protocol shortly after all nodes have connected.
+  /// A new group logs its protocol shortly after its first election.
   static constexpr duration upgrade_wait = seconds(3);
 
   static Limit const* find(limits const& all, std::string_view name) {

@@ -27,7 +27,6 @@ class transaction_review {
                               std::source_location by = std::source_location::current())
       : runner_(std::move(runner)), options_(std::move(options)), by_(by) {}
 
-  /// `not_understood` from a release before 0.3.0.
   reply<node_view> view() const {
     return wait<node_view>(
         [&](auto const& then) { metadata::admin_request{runner_.calls(), options_}.view(then); });

@@ -101,7 +101,7 @@ class group_sessions : public machine::sessions<group_machine> {
     std::size_t const size = base::apply(index, command, out);
     std::uint64_t const floor = inner().state().loaded_era();
     if (SYNOD_MUTANT(shard_load_keeps_sessions, floor > era_floor(), false)) {
-      apply_own(index, machine::session_protocol{history_version});
+      apply_own(index, machine::session_protocol{stored_protocol});
       apply_own(index, machine::detail::session_era{floor});
     }
     return size;
@@ -114,6 +114,8 @@ class group_sessions : public machine::sessions<group_machine> {
         machine::session_response{machine::session_status::bad_command, {}, 0, {}}, out);
   }
 
+  /// False in a new group, until its leader has logged the `stored_protocol`.
+  bool has_protocol() const noexcept { return protocol() >= stored_protocol; }
   std::uint64_t era_floor() const noexcept { return history_access::of(*this).era_floor; }
   std::optional<instant> next_deadline() const noexcept { return inner().next_deadline(); }
   result<group_sessions> restored(byte_view saved) const {

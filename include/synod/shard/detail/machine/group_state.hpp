@@ -28,8 +28,7 @@ class any_typed_machine;
 
 namespace synod::inline SYNOD_ABI::detail::sharding {
 
-/// A query that every group responds to as to `session_verb::list_limits`. Releases before
-/// `history_version` reject it, whereas they disconnect a client that proposes that entry.
+/// A query that every group responds to as to `session_verb::list_limits`.
 inline constexpr std::array limits_query{std::byte{0xff}};
 /// The node of any group's leader responds with true, its ID and its `machine_versions`.
 inline constexpr std::array leader_query{std::byte{0xfe}};

@@ -247,14 +247,6 @@ class shard_machine {
     return first;
   }
 
-  std::size_t read(read_image const& request, std::span<std::byte> out) const {
-    auto const found = data_.images.find(request.image);
-    if (found == data_.images.end()) return write_status(call_status::not_found, out);
-    byte_view rest = found->second.bytes;
-    if (request.offset > rest.size()) return write_status(call_status::invalid_argument, out);
-    rest = rest.subspan(static_cast<std::size_t>(request.offset));
-    return write_value(rest.first(std::min<std::size_t>(rest.size(), request.max_bytes)), out);
-  }
   call_status write(context const& in, write_image const& request) {
     if (data_.is_used) return call_status::already_exists;
     if (request.offset == 0) new_image(in, request.image);

@@ -29,7 +29,6 @@ class control_plane final : public group_observer {
     leaders_.on_map();
     rebalancer_.wake();
   }
-  void on_upgraded() { claim_.wake(); }
   void on_peer_up(node_id peer) {
     leaders_.on_peer_up(peer);
     rebalancer_.wake();

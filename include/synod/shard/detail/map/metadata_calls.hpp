@@ -47,22 +47,21 @@ struct finish_move {
   node_id replica;
   bool was_undone = false;
 };
-/// From `history_version` on.
 struct set_address {
   node_id node;
   std::string address;
 };
-/// A joined node asks for its ID, from `history_version` on. `conflict`: another disk has it.
+/// A joined node asks for its ID. `conflict`: another disk has it.
 struct claim_id {
   node_id node;
   std::uint64_t disk = 0;
 };
-/// From `history_version` on. It holds until the nodes change.
+/// It holds until the nodes change.
 struct prefer_leader {
   group_id group = 0;
   node_id node;
 };
-/// From `schema_version` on, like the next. See `node_edit` for the entries.
+/// See `node_edit` for the entries.
 struct update_nodes {
   std::string entries;
 };
@@ -83,7 +82,7 @@ struct check_move {
   group_id group = 0;
   node_id replica;
 };
-/// The leader's node responds, with true and its `cluster_health`. From `history_version` on.
+/// The leader's node responds, with true and its `cluster_health`.
 struct read_health {};
 /// The others block until the group has a map.
 using query = std::variant<await_map, read_map, check_move, read_health>;

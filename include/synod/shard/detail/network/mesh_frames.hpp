@@ -11,7 +11,7 @@
 // | message   | consensus messages of any number of groups  |
 // | forwarded | call_record, repeated                       |
 //
-// From `schema_version` on, a client's hello has the hash of its `call_catalog` as the `process`,
+// A client's hello has the hash of its `call_catalog` as the `process`,
 // and the node's as the `incarnation`. If they differ, the first ready frame has the node's
 // schemas.
 #pragma once
@@ -76,14 +76,14 @@ struct bootstrap_limits {
   transaction_limits transactions;
 };
 
-/// Between nodes, from `history_version` on. Later versions may append to it.
+/// Between nodes.
 struct history_hello {
-  bool is_upgraded = false;  ///< all nodes have run that version at the same time
+  bool is_upgraded = true;  ///< constant; nodes of protocol 10 read it
   bootstrap_limits limits;
-  bool has_bootstrapped = false;  ///< the sender is an initial node that never ran an older version
+  bool has_bootstrapped = false;  ///< the sender is an initial node; nodes of protocol 10 read it
 };
 
-/// Follows the `history_hello`, from `schema_version` on.
+/// Follows the `history_hello`.
 struct recovery_hello {
   std::uint64_t last_plan = 0;  ///< of a forced recovery that the sender has executed or inherited
   std::uint64_t plans = 0;      ///< the number of those
@@ -100,9 +100,9 @@ struct bootstrap_hello {
 struct mesh_hello {
   adapters::peer_hello peer;
   shard_hello shard;
-  std::optional<history_hello> history;
-  adapters::client_calls calls;  ///< from a client, from `history_version` on
-  std::optional<recovery_hello> recovery{};
+  std::optional<history_hello> history;  ///< between nodes, like `recovery` and `bootstrap`
+  adapters::client_calls calls;          ///< from a client
+  recovery_hello recovery{};
   bootstrap_hello bootstrap{};
 
   bool is_sharded() const { return peer.from.agrees_by == mesh_protocol; }
@@ -129,7 +129,7 @@ struct node_directory {
   std::uint64_t map_version = 0;
   std::map<node_id, std::string> client_addresses;  ///< of the nodes that it reaches
 };
-/// A `space_report`. Between nodes, from `history_version` on.
+/// A `space_report`. Between nodes.
 struct space_notice {
   std::uint64_t quota = 0;
   std::uint64_t headroom = 0;
@@ -139,13 +139,12 @@ struct machine_history {
   machine_program original;  ///< that the service was created with
   machine_program required;  ///< all nodes have had it at the same time
 };
-/// Between nodes, from `history_version` on: before the introduction, and after a change.
+/// Between nodes: before the introduction, and after a change.
 struct machine_notice {
   machine_program own;
   std::optional<machine_history> history;  ///< empty until the sender has joined
 };
-/// The sender knows the disks of the remaining initial nodes. Between nodes, from `history_version`
-/// on.
+/// The sender knows the disks of the remaining initial nodes. Between nodes.
 struct bootstrap_notice {
   std::uint64_t cluster_id = 0;  ///< a hash of those disks
   std::uint64_t nodes = 0;       ///< their number
@@ -165,7 +164,7 @@ struct recovery_progress {
     return recreated.size() + dismissed.size() + committed.size() + aborted.size();
   }
 };
-/// To nodes that have sent a `recovery_hello`.
+/// Between nodes.
 struct recovery_notice {
   std::uint64_t pending_plan = 0;
   byte_view request;  ///< ignored; 0.3.0 may send a `recovery_request`
@@ -199,7 +198,7 @@ constexpr std::uint32_t wire_node(node_id node_or_replica) noexcept {
   return static_cast<std::uint32_t>(node_of(node_or_replica).value);
 }
 
-// Protocol 9 uses members of a `call_record` that were unused:
+// Some members of a `call_record` have a second meaning:
 // - a request's `what` tells its flow: `pending` if it is paced, `response` if it is urgent;
 // - the `reason` of a response to an urgent request is `impossible`, unless it is a refusal;
 // - `overloaded` travels as `full` with one byte.
@@ -255,28 +254,27 @@ std::vector<std::byte> mesh_bytes(Values const&... values) {
 /// Leaves out the calls that do not fit.
 inline std::vector<std::byte> hello_bytes(mesh_hello const& hello) {
   std::vector<std::byte> bytes = mesh_bytes(hello.peer, hello.shard);
-  if (hello.history) machine::detail::append(bytes, *hello.history);
-  if (hello.history && hello.recovery)
-    machine::detail::append(bytes, *hello.recovery, hello.bootstrap);
+  if (hello.history)
+    machine::detail::append(bytes, *hello.history, hello.recovery, hello.bootstrap);
   if (hello.calls.empty()) return bytes;
   std::size_t const room = adapters::max_hello_bytes - adapters::peer_frame_bytes(bytes.size());
   machine::detail::append(bytes, adapters::shortened(hello.calls, room));
   return bytes;
 }
 
+/// Of a protocol that `check_hello` rejects, it reads only the `peer_hello`.
 inline result<mesh_hello> read_mesh_hello(byte_view body) {
   mesh_hello hello;
   byte_reader reader{body};
   if (!reader.get(hello.peer)) return reader.error();
-  if (hello.is_sharded() && !reader.get(hello.shard)) return reader.error();
-  if (!hello.is_sharded() || hello.peer.protocol < history_version || reader.at() == body.size())
-    return hello;
-  bool const is_client = hello.peer.from.node == node_id{};
-  if (!(is_client ? reader.get(hello.calls) : reader.get(hello.history.emplace())))
-    return reader.error();
-  if (is_client || hello.peer.protocol < schema_version || reader.at() == body.size()) return hello;
-  if (!reader.get(hello.recovery.emplace())) return reader.error();
-  if (!reader.at_end() && !reader.get(hello.bootstrap)) return reader.error();
+  if (!hello.is_sharded() || !adapters::is_understood(hello.peer)) return hello;
+  if (!reader.get(hello.shard)) return reader.error();
+  if (reader.at() == body.size()) return hello;
+  bool const is_read = hello.peer.from.node == node_id{}
+                           ? reader.get(hello.calls)
+                           : reader.get(hello.history.emplace()) && reader.get(hello.recovery) &&
+                                 (reader.at() == body.size() || reader.get(hello.bootstrap));
+  if (!is_read) return reader.error();
   return hello;
 }
 
@@ -302,6 +300,12 @@ inline adapters::peer_refusal mesh_refusal(
 inline std::string refusal_text(adapters::peer_refusal const& sent) {
   if (sent.expected != mesh_protocol) return "it runs a single group, not a sharded service";
   if (sent.why == adapters::hello_refusal::another_agreement) return adapters::to_text(sent);
+  // A node of an unsupported protocol names both versions, but not the remedy.
+  for (std::uint32_t theirs = 0; theirs < oldest_protocol_version; ++theirs) {
+    std::string text = adapters::to_text(
+        adapters::refused_for(adapters::hello_refusal::another_protocol, protocol_version, theirs));
+    if (text.starts_with(sent.found + ":")) return text;
+  }
   return adapters::printable(sent.found, max_refusal_text);
 }
 

@@ -48,7 +48,7 @@ class network_host {
   virtual bool is_administrative(byte_view) { return false; }
   virtual void on_space(node_id from, space_notice const&) = 0;
   virtual void on_map(shard_map const&) = 0;
-  /// `node_network::is_upgraded` has become true, or the `version_goal` has changed.
+  /// The `version_goal` has changed.
   virtual void on_upgraded() {}
   /// The network has flushed the storage, which now needs polling.
   virtual void on_storage_write() {}

@@ -98,10 +98,9 @@ class node_mesh final : private adapters::detail::link_protocol {
     peer_link const* const link = links_.link_to(id);
     return link != nullptr ? state_of(*link).hello.peer.protocol : 0;
   }
-  /// Does nothing unless the node is up and knows `history_version`.
-  void send_if_supported(node_id id, mesh_notice const& notice) const {
-    peer_link const* const link = links_.link_to(id);
-    if (link != nullptr && state_of(*link).hello.history) state_of(*link).send_notice(notice);
+  /// Does nothing unless the node is up.
+  void send_notice(node_id id, mesh_notice const& notice) const {
+    if (mesh_link* const link = link_to(id)) link->send_notice(notice);
   }
   /// The reason for the last failed handshake.
   std::string const& last_rejection() const noexcept { return last_rejection_; }
@@ -250,11 +249,7 @@ class node_mesh final : private adapters::detail::link_protocol {
     link.hello = *hello;
     if (was_accepted) link.send_hello(identity_.hello(link.peer));
     link.raw().open();
-    bool const is_older_member =
-        hello->peer.protocol < schema_version && hello->shard.settings.origin != 0;
-    machine_agreement const& machines = identity_.machines();
-    if (link.hello.history)
-      link.send_notice(is_older_member ? machines.notice_for_older_member() : machines.notice());
+    link.send_notice(identity_.machines().notice());
     if (link.peer < identity_.self()) introduce(link);
     return std::nullopt;
   }
@@ -275,7 +270,7 @@ class node_mesh final : private adapters::detail::link_protocol {
     if (!notice) return notice.error();
     if (auto const* const machine = std::get_if<machine_notice>(&*notice))
       return link.machine = *machine, std::nullopt;
-    if (link.hello.history.has_value() != link.machine.has_value()) return unexpected_frame;
+    if (!link.machine) return unexpected_frame;
     auto const* const theirs = std::get_if<introduction>(&*notice);
     if (theirs == nullptr || !theirs->ledger.is_valid_for(link.peer)) return unexpected_frame;
     if (identity_.self() < link.peer) {
@@ -301,13 +296,12 @@ class node_mesh final : private adapters::detail::link_protocol {
       }
       return false;
     }
-    if (!identity_.may_serve()) identity_.machines().yield_to(link.machine);
-    if (auto const verdict = identity_.machines().check(link.peer, link.machine)) {
+    if (auto const verdict = identity_.machines().check(link.peer, *link.machine)) {
       reject(link, mesh_refusal(verdict->why, adapters::hello_refusal::another_machine));
       if (verdict->stops_this_node) events_.on_fatal(failure_kind::option, verdict->why);
       return false;
     }
-    identity_.machines().learn(link.peer, link.machine);
+    identity_.machines().learn(link.peer, *link.machine);
     return record(link.hello, theirs);
   }
   bool record(mesh_hello const& from, disk_ledger const& theirs) {

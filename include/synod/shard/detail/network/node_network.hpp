@@ -66,7 +66,7 @@ class node_network final : private mesh_events, private router_links, private se
     clients_.set_address(identity_.self(), at.advertised_clients);
     mesh_.start(at.peers, at.advertised_clients);
     recovery_.start();
-    check_upgrade();
+    check_cluster();
     router_->on_new_routes();
     return std::nullopt;
   }
@@ -112,7 +112,6 @@ class node_network final : private mesh_events, private router_links, private se
     for (auto const& each : peers_) send_restore(each.first);
     clients_.announce_identity();
   }
-  bool is_upgraded() const noexcept { return identity_.is_upgraded(); }
 
   /// `committed` is ignored unless it is newer.
   void offer_map(shard_map const& committed) {
@@ -140,7 +139,7 @@ class node_network final : private mesh_events, private router_links, private se
   /// Sends it to all peers, and to those that connect later.
   void publish(space_notice const& own) {
     space_ = own;
-    for (auto const& each : peers_) mesh_.send_if_supported(each.first, own);
+    for (auto const& each : peers_) mesh_.send_notice(each.first, own);
   }
 
   void on_answer(ticket id, answer const& what) { server_.on_answer(id, what); }
@@ -210,12 +209,11 @@ class node_network final : private mesh_events, private router_links, private se
     auto const lost = [this](node_id id) { return is_lost(id); };
     if (!identity_.machines().update(map(), up, lost, log_)) return;
     mesh_notice const notice = machines().notice();
-    for (auto const& each : peers_) mesh_.send_if_supported(each.first, notice);
+    for (auto const& each : peers_) mesh_.send_notice(each.first, notice);
     flush_records();
     host_.on_upgraded();
   }
   void on_machine(node_id from, machine_notice const& theirs) {
-    if (!identity_.may_serve()) identity_.machines().yield_to(theirs);
     if (auto const verdict = machines().check(from, theirs)) {
       return verdict->stops_this_node ? on_fatal(failure_kind::option, verdict->why)
                                       : mesh_.reconnect(from, verdict->why);
@@ -230,13 +228,13 @@ class node_network final : private mesh_events, private router_links, private se
     if (!identity_.may_serve() || identity_.bootstrap().is_settled) return;
     for (auto& [id, peer] : peers_) {
       if (!std::exchange(peer.has_ledger, true))
-        mesh_.send_if_supported(id, introduction{identity_.ledger(), {}, {}});
+        mesh_.send_notice(id, introduction{identity_.ledger(), {}, {}});
     }
   }
   void on_ledger(node_id from, disk_ledger const& theirs) {
     std::size_t const known = identity_.ledger().disks.size();
     if (!mesh_.verify_again(from, theirs) || identity_.ledger().disks.size() == known) return;
-    check_upgrade();
+    check_cluster();
     router_->on_new_routes();
   }
 
@@ -248,7 +246,7 @@ class node_network final : private mesh_events, private router_links, private se
     clients_.announce_identity();
     bootstrap_notice const now = identity_.bootstrap();
     for (auto& [id, peer] : peers_) {
-      if (std::exchange(peer.bootstrap, now) != now) mesh_.send_if_supported(id, now);
+      if (std::exchange(peer.bootstrap, now) != now) mesh_.send_notice(id, now);
     }
   }
   void on_bootstrap(node_id from, bootstrap_notice const& theirs) {
@@ -262,13 +260,9 @@ class node_network final : private mesh_events, private router_links, private se
     announce_bootstrap();
   }
 
-  void check_upgrade() {
+  void check_cluster() {
     announce_bootstrap();
     check_machines();
-    if (is_upgraded() || is_closed_ || identity_.map() == nullptr) return;
-    identity_.set_upgraded();
-    flush_records();
-    host_.on_upgraded();
   }
 
   // --- the map and the disk's mark ---
@@ -292,7 +286,7 @@ class node_network final : private mesh_events, private router_links, private se
     flush_records();
     tick_later();
     mesh_.follow_map();
-    check_upgrade();
+    check_cluster();
     router_->on_new_routes();
     host_.on_map(*map());
   }
@@ -349,19 +343,19 @@ class node_network final : private mesh_events, private router_links, private se
     return std::nullopt;
   }
 
-  void on_listened() override { check_upgrade(), router_->on_new_routes(); }
+  void on_listened() override { check_cluster(), router_->on_new_routes(); }
   void on_up(node_id id, std::string const& client_address) override {
     peers_[id] = {};
     recovery_.on_up(id);
     send_restore(id);
     share_ledger();
-    if (space_) mesh_.send_if_supported(id, *space_);
+    if (space_) mesh_.send_notice(id, *space_);
     clients_.set_address(id, client_address);
     clients_.announce();  // without delay: a client may know no other node
     flush_records();
     tick_later();
     router_->on_new_routes();
-    check_upgrade();
+    check_cluster();
     host_.on_peer_up(id);
   }
 

@@ -44,7 +44,6 @@ class recovery_exchange {
   std::string obstacle() const { return agreement_ ? agreement_->obstacle() : ""; }
 
   void on_up(node_id peer) {
-    if (!mesh_.link_to(peer)->hello.recovery) return;
     peers_.insert(peer);
     if (agreement_ || !state().history().plans.empty()) send(peer, true);
   }
@@ -82,7 +81,7 @@ class recovery_exchange {
   void send(node_id to, bool is_first) const {
     mesh_link* const link = mesh_.link_to(to);
     if (link == nullptr) return;
-    recovery_hello const theirs = link->hello.recovery.value_or(recovery_hello{});
+    recovery_hello const theirs = link->hello.recovery;
     byte_string history;
     if (is_first && !theirs.is_pending && theirs.plans < state().history().plans.size())
       history = to_bytes(state().history());

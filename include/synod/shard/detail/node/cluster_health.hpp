@@ -39,7 +39,7 @@ struct cluster_health {
   std::vector<node_id> down;
   std::vector<node_id> full;          ///< at their disk reserve
   std::vector<group_id> unavailable;  ///< data shards without a majority
-  bool is_upgraded = false;           ///< all nodes know `history_version`
+  bool is_upgraded = true;            ///< constant; clients of protocol 10 require it
 
   bool is_down(node_id node) const { return std::binary_search(down.begin(), down.end(), node); }
   bool is_full(node_id node) const { return std::binary_search(full.begin(), full.end(), node); }

@@ -29,7 +29,7 @@ enum class sleep_signal : std::uint8_t {
   none,
   sleep,  ///< on a leader's last heartbeat
   wake,   ///< asks a leader for a heartbeat; the Raft message is ignored
-  /// Has a `check_message` attached instead of a Raft message. From `history_version` on.
+  /// Has a `check_message` attached instead of a Raft message.
   state_check,
   /// Likewise, a `forwarded_request` and its bytes.
   forwarded,

@@ -23,7 +23,6 @@ class host_port : public group_observer {
  public:
   virtual std::unique_ptr<group_state> initial_state(group_id) = 0;
   virtual bool is_up(node_id) const = 0;
-  virtual bool has_older_peers() const = 0;
   /// Until it does, the node creates no replica.
   virtual bool owns_its_id() const { return true; }
   virtual version_goal const& wanted_version() const = 0;

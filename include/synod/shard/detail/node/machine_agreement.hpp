@@ -65,22 +65,7 @@ class machine_agreement {
   }
 
   call_catalog const& calls() const noexcept { return calls_; }
-  /// Whether all nodes know `schema_version`, and older ones are rejected.
-  bool requires_schemas() const { return history_ && history_->required.has_schemas(); }
   machine_notice notice() const { return {own_, history_}; }
-  /// The schemas of a new initial node would stop the nodes of a cluster that runs an older
-  /// release.
-  machine_notice notice_for_older_member() const {
-    if (!history_ || !history_->original.has_schemas()) return notice();
-    return {own_, {{history_->original.without_schemas(), history_->required.without_schemas()}}};
-  }
-  /// Before `check`, for a node that has served no call: it bootstraps as an older release does, if
-  /// the peer has.
-  void yield_to(std::optional<machine_notice> const& theirs) {
-    if (!began_without_own_schemas(theirs)) return;
-    set_history({history_->original.without_schemas(), history_->required.without_schemas()});
-    save();
-  }
   /// See `shard_versions::set_original`.
   std::shared_ptr<machine_versions const> const& original() const noexcept { return original_; }
   version_goal const& goal() const noexcept { return goal_; }
@@ -99,45 +84,40 @@ class machine_agreement {
     return ours;
   }
 
-  /// Both sides have the same evidence, so the one at fault stops by itself. A peer without a
-  /// notice runs cf587d5, and `check_hello` has found that it has the original state machine.
-  std::optional<verdict> check(node_id peer, std::optional<machine_notice> const& theirs) const {
-    if (began_without_own_schemas(theirs)) {
-      return verdict{node_text(peer) + " was created with an older release than " +
-                     node_text(self_) + "; bootstrap with one program"};
-    }
-    if (!theirs) return std::nullopt;
-    if (history_ && theirs->history && !are_same(history_->original, theirs->history->original) &&
-        !are_same(history_->original, theirs->history->original.without_schemas())) {
+  /// Both sides have the same evidence, so the one at fault stops by itself.
+  std::optional<verdict> check(node_id peer, machine_notice const& theirs) const {
+    if (history_ && theirs.history && !are_same(history_->original, theirs.history->original)) {
+      if (history_->original.has_schemas() != theirs.history->original.has_schemas()) {
+        return verdict{node_text(history_->original.has_schemas() ? self_ : peer) +
+                       " has not taken part in the bootstrap of a cluster that an earlier release "
+                       "created; replace it under a new ID"};
+      }
       return verdict{"another machine: " + node_text(self_) + " and " + node_text(peer) +
                      " were created with different types or versions; bootstrap with one program"};
     }
     if (history_) {
-      std::string const fault = fault_of(theirs->own, history_->required);
+      std::string const fault = fault_of(theirs.own, history_->required);
       if (SYNOD_MUTANT(mesh_admits_older_machine, !fault.empty(), false))
         return verdict{node_text(peer) + " has " + fault};
     }
-    if (theirs->history) {
-      std::string const fault = fault_of(own_, theirs->history->required, types_);
+    if (theirs.history) {
+      std::string const fault = fault_of(own_, theirs.history->required, types_);
       if (SYNOD_MUTANT(mesh_admits_older_machine, !fault.empty(), false))
         return verdict{node_text(self_) + " has " + fault, true};
     }
-    if (own_.agrees_with(theirs->own)) return std::nullopt;
+    if (own_.agrees_with(theirs.own)) return std::nullopt;
     return verdict{"another machine: " + node_text(self_) + " and " + node_text(peer) +
                    " have appended different calls or members" +
-                   mismatch_text(own_.versions, theirs->own.versions, types_)};
+                   mismatch_text(own_.versions, theirs.own.versions, types_)};
   }
   /// After `check`. Call `update` next.
-  void learn(node_id peer, std::optional<machine_notice> const& theirs) {
-    peers_.erase(peer);
-    if (theirs) peers_.emplace(peer, theirs->own);
-    bool const has_history = theirs && theirs->history;
+  void learn(node_id peer, machine_notice const& theirs) {
+    peers_.insert_or_assign(peer, theirs.own);
     if (!history_) {
-      machine_program const& original = theirs ? own_ : released_;
-      set_history(has_history ? *theirs->history : machine_history{original, original});
+      set_history(theirs.history.value_or(machine_history{own_, own_}));
       save();
-    } else if (has_history && are_same(history_->original, theirs->history->original)) {
-      require(theirs->history->required);
+    } else if (theirs.history) {
+      require(theirs.history->required);
     }
   }
 
@@ -170,11 +150,6 @@ class machine_agreement {
  private:
   static constexpr std::string_view record = "machine";
 
-  bool began_without_own_schemas(std::optional<machine_notice> const& peer) const {
-    if (!history_ || !history_->original.has_schemas()) return false;
-    return !peer || (peer->history &&
-                     are_same(peer->history->original, history_->original.without_schemas()));
-  }
   static bool are_same(machine_program const& a, machine_program const& b) {
     return a.signature == b.signature && synod::equal(a.versions, b.versions);
   }

@@ -29,7 +29,6 @@ class node_health {
   /// The network has a map.
   node_health(node_network const& network, shard_host const& host)
       : network_(network), host_(host), map_(*network.map()) {
-    seen_.is_upgraded = network.is_upgraded();
     auto const is_up = [&](node_id node) { return network.is_up(node); };
     for (map_node const& each : map_.nodes) {
       if (!is_up(each.id)) seen_.down.push_back(each.id);

@@ -59,15 +59,15 @@ class node_identity {
   /// Loads or creates the records, and makes this boot durable.
   maybe_error open(std::vector<map_node> const& peers, local_program const& machine,
                    std::uint64_t process) {
-    // A node that joins takes the signature of the cluster, which may still run cf587d5.
-    cluster_settings const wanted{(options_.joins ? machine.released : machine).signature,
-                                  options_.shards, options_.replicas, hash_of(mesh_bytes(limits_))};
+    cluster_settings const wanted{machine.signature, options_.shards, options_.replicas,
+                                  hash_of(mesh_bytes(limits_))};
     bool const is_new = storage_.record("identity").empty();
     if (auto failed = is_new ? create(wanted, peers) : load(wanted)) return failed;
     std::optional<std::uint64_t> created_with;
     if (stored_.settings.origin != 0) created_with = stored_.settings.machine;
     if (auto failed = machines_.open(machine, created_with, is_new)) return failed;
     machines_.save();
+    storage_.put_record("protocol", mesh_bytes(stored_protocol));
     storage_.put_record("limits", mesh_bytes(limits_));
     stored_.ledger.add_boot(
         self_, {storage_.disk_id(), storage_.boot_count().value, process, written_mark_});
@@ -131,14 +131,10 @@ class node_identity {
   }
 
   bootstrap_limits const& first_limits() const noexcept { return limits_; }
-  /// Whether this node belongs to a cluster, all of whose nodes know `history_version`.
-  bool is_upgraded() const noexcept { return is_upgraded_; }
-  /// See `history_hello`.
+  /// Whether this is an initial node whose directory has recorded its bootstrap.
   bool has_bootstrapped() const { return !storage_.record("bootstrap").empty(); }
   /// Whether this node has joined, and the metadata group has yet to assign its ID to this disk.
-  bool must_claim_id() const {
-    return is_upgraded_ && !first_map_ && storage_.record("claim").empty();
-  }
+  bool must_claim_id() const { return map_ && !first_map_ && storage_.record("claim").empty(); }
   void set_claimed() { storage_.put_record("claim", mesh_bytes(storage_.disk_id())); }
   /// 0 while the cluster is provisional. Knowing all initial disks is not enough for an initial
   /// node: another one may have met the successor of a wiped disk.
@@ -164,10 +160,6 @@ class node_identity {
     storage_.put_record("settled", mesh_bytes((notice.is_settled ? notice : own).cluster_id));
     return true;
   }
-  void set_upgraded() {
-    is_upgraded_ = true;
-    storage_.put_record("protocol", mesh_bytes(history_version));
-  }
 
   /// The encoded map; empty unless it is newer.
   byte_view map_after(std::uint64_t version) const {
@@ -192,7 +184,7 @@ class node_identity {
     ours.shard.settings = stored_.settings;
     ours.shard.map_version = map_version();
     if (to == node_id{}) return ours;
-    ours.history = {is_upgraded_, limits_, has_bootstrapped()};
+    ours.history = {.limits = limits_, .has_bootstrapped = has_bootstrapped()};
     ours.recovery = recovery_.hello();
     ours.bootstrap = {may_serve(), ledger().disks.contains(to) ? ledger().disks.at(to).disk : 0};
     return ours;
@@ -314,7 +306,7 @@ class node_identity {
       stored_.ledger.initial_nodes = theirs.initial_nodes;
       stored_.settings.machine = from.shard.settings.machine;
       stored_.settings.limits = from.shard.settings.limits;
-      if (from.history) limits_ = from.history->limits;
+      limits_ = from.history->limits;
       storage_.put_record("limits", mesh_bytes(limits_));
     }
     std::size_t const known_disks = ledger().disks.size();
@@ -376,7 +368,7 @@ class node_identity {
     first_map_ = std::move(first);
     std::vector<std::byte> const encoded = encode_map(*first_map_);
     storage_.put_record("first-map", encoded);
-    storage_.put_record("bootstrap", mesh_bytes(history_version));
+    storage_.put_record("bootstrap", mesh_bytes(stored_protocol));
     adopt(*first_map_);
     stored_.settings.origin = hash_of(encoded) | 1;
     for (map_node const& each : peers) stored_.ledger.initial_nodes.push_back(each.id);
@@ -398,7 +390,7 @@ class node_identity {
       return service_error("id: " + node_text(self_) + " was removed from the cluster",
                            failure_kind::removed);
     if (stored_.settings.origin == 0) stored_.settings = wanted;  // it has not joined yet
-    // A directory of an older release has only the hash, so its options must still match.
+    // A directory of protocol 8 has only the hash, so its options must still match.
     auto const first = decode<bootstrap_limits>(storage_.record("limits"));
     if (first && hash_of(mesh_bytes(*first)) == stored_.settings.limits) {
       limits_ = *first;
@@ -406,7 +398,6 @@ class node_identity {
     }
     wanted.machine = stored_.settings.machine;  // see `machine_agreement::open`
     lost_ = lost_nodes(storage_);
-    is_upgraded_ = !storage_.record("protocol").empty();
     // Before this record, the default was a majority.
     auto const has_served = decode<bool>(storage_.record("served"));
     is_bootstrapped_ = has_served ? *has_served : knows_a_majority();
@@ -463,7 +454,6 @@ class node_identity {
   std::uint64_t written_mark_ = 0;
   bool has_listened_ = false;
   bool is_bootstrapped_ = false;
-  bool is_upgraded_ = false;
 };
 
 }  // namespace synod::inline SYNOD_ABI::detail::sharding

@@ -80,7 +80,7 @@ class operator_queries {
                   encode_map(*network_.map()),
                   health.cluster(),
                   health.reaches_majority(metadata_group),
-                  network_.machines().requires_schemas(),
+                  true,
                   versions_,
                   network_.cluster_id(),
                   network_.origin(),

@@ -169,10 +169,7 @@ class running_node final : public shard_node, network_host, host_port {
   void on_space(node_id from, space_notice const& theirs) override {
     host_.on_space(from, {theirs.quota, theirs.headroom});
   }
-  void on_upgraded() override {
-    host_.on_upgraded();
-    if (control_) control_->on_upgraded();
-  }
+  void on_upgraded() override { host_.on_upgraded(); }
   void on_storage_write() override { host_.request_turn(); }
 
   // --- host_port ---
@@ -197,7 +194,6 @@ class running_node final : public shard_node, network_host, host_port {
     }
   }
   bool owns_its_id() const override { return !network_.must_claim_id(); }
-  bool has_older_peers() const override { return !network_.is_upgraded(); }
   version_goal const& wanted_version() const override { return network_.machines().goal(); }
   bool is_up(node_id peer) const override { return network_.is_up(peer); }
   bool send(node_id to, lane which, byte_view batch) override {

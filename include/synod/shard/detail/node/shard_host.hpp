@@ -117,7 +117,7 @@ class shard_host final : public hosted_groups, group_owner, adapters::detail::ho
   }
   bool is_disk_full(node_id node) const { return host_.space.is_disk_full(node); }
 
-  /// `host_port::has_older_peers` has become false.
+  /// `host_port::wanted_version` has changed.
   void on_upgraded() {
     host_.groups.for_each([this](shard_replica& group) { touch(group); });
   }
@@ -309,7 +309,6 @@ class shard_host final : public hosted_groups, group_owner, adapters::detail::ho
   }
 
   bool is_up(node_id peer) const override { return peer.value == options_.id || port_.is_up(peer); }
-  bool has_older_peers() const override { return port_.has_older_peers(); }
   void on_answer(ticket request, answer const& what) noexcept override {
     port_.on_answer(request, what);
   }

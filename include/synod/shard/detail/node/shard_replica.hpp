@@ -37,8 +37,6 @@ class group_owner {
  public:
   /// True for the node itself.
   virtual bool is_up(node_id node) const = 0;
-  /// Whether a program from before `history_version` may still get a replica.
-  virtual bool has_older_peers() const = 0;
   virtual void send(group_message const&) = 0;
   virtual adapters::detail::link_lanes const* link_to(node_id node) const = 0;
   virtual void on_answer(ticket, answer const&) noexcept = 0;
@@ -171,17 +169,17 @@ class shard_replica final
     update_sleep(now);
   }
 
-  /// A leader logs that all nodes know `history_version`, and then an era unless `floor` is 0.
+  /// A leader logs the `stored_protocol`, and then an era unless `floor` is 0.
   void advance_history(std::uint64_t floor, instant now) {
     group_sessions const& state = replica_->machine();
-    bool const is_old = state.protocol() < history_version;
-    if ((!is_old && floor <= state.era_floor()) || !leads() || owner_.has_older_peers() ||
+    if ((state.has_protocol() && floor <= state.era_floor()) || !leads() ||
         group_sessions::history_access::awaits_initial_state(state))
       return;
     if (!has_applied_all() && now < repeat_history_at_) return;
     repeat_history_at_ = now + seconds(1);
-    auto const entry = is_old ? machine::framed_command(machine::session_protocol{history_version})
-                              : machine::framed_command(machine::detail::session_era{floor});
+    auto const entry = state.has_protocol()
+                           ? machine::framed_command(machine::detail::session_era{floor})
+                           : machine::framed_command(machine::session_protocol{stored_protocol});
     replica_->propose({entry, 1}, now);
   }
 
@@ -189,7 +187,7 @@ class shard_replica final
 
   void settle(instant now, std::uint64_t spare_disk) {
     hosted_group::settle(now, clock_.read(now), spare_disk);
-    replica_->set_follower_reads(id() != metadata_group && !has_older_peers());
+    replica_->set_follower_reads(id() != metadata_group);
     if (catch_up_.is_ready(*replica_)) {
       unready_from_.reset();
     } else if (!unready_from_) {
@@ -225,10 +223,7 @@ class shard_replica final
     return true;
   }
   bool transmit(node_id to, forwarded_request const& what, byte_view bytes) noexcept {
-    // A peer that has sent a request knows them, even if this node has not seen the upgrade yet.
-    bool const is_request =
-        what.type != forwarded_type::answer && what.type != forwarded_type::commit_index;
-    if (!is_up(to) || (is_request && has_older_peers())) return false;
+    if (!is_up(to)) return false;
     std::vector<std::byte> all(open_size(what));
     byte_writer out{all.data()};
     put_open(out, what);
@@ -238,16 +233,13 @@ class shard_replica final
   }
   auto const* link_to(node_id member) const { return owner_.link_to(node_of(member)); }
   void on_answer(ticket request, answer const& what) noexcept { owner_.on_answer(request, what); }
-  bool has_older_peers() const { return owner_.has_older_peers(); }
   instant now() const { return owner_.now(); }
   void on_progress() { owner_.on_progress(id()); }
   auto make_hasher() { return owner_.make_hasher(); }
   auto make_worker(adapters::detail::snapshot_target<group_sessions>& target) {
     return owner_.make_worker(id(), target);
   }
-  bool knows_state_check() const noexcept {
-    return replica_->machine().protocol() >= history_version;
-  }
+  bool knows_state_check() const noexcept { return replica_->machine().has_protocol(); }
   bool has_peers() const noexcept {
     return std::ranges::any_of(members().members, [this](group_member const& one) {
       return one.node != self() && is_up(one.node);

@@ -14,16 +14,13 @@
 namespace synod::inline SYNOD_ABI::detail::sharding {
 
 struct stored_identity {
-  /// Keeps releases before 0.3.0 from starting, which would ignore the recovery.
-  static constexpr std::uint32_t format_in_recovery = 2;
-
-  std::uint32_t format = 1;
+  std::uint32_t format = 1;  ///< 2 has the same layout, and is only read
   cluster_settings settings;
   disk_ledger ledger;
   std::string fence;  ///< why this directory must not serve again
 
   bool is_valid_for(node_id self) const {
-    return (format == 1 || format == format_in_recovery) && ledger.is_valid_for(self);
+    return (format == 1 || format == 2) && ledger.is_valid_for(self);
   }
 };
 

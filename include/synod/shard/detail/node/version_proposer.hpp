@@ -23,7 +23,7 @@ class version_proposer {
     if (!group.leads() || group.state().user() == nullptr) return;
     any_typed_machine const& user = *group.state().user();
     group_sessions const& state = group.replica().machine();
-    if (!is_due(user, goal) || state.protocol() < history_version ||
+    if (!is_due(user, goal) || !state.has_protocol() ||
         group_sessions::history_access::awaits_initial_state(state) ||
         group.replica().applied() < group.raft_state().term_start ||
         (!group.has_applied_all() && now < repeat_at_))

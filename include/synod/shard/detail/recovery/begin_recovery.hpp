@@ -65,8 +65,6 @@ class recovery_directory {
           "`synodctl recover collect`"};
     }
     state_.set_pending({});
-    if (!state_.history().excludes_old_releases())
-      report_.identity.format = stored_identity{}.format;
     return commit();
   }
 
@@ -79,9 +77,6 @@ class recovery_directory {
     return std::nullopt;
   }
   maybe_error commit() {
-    storage_.put_record("protocol", to_bytes(history_version));
-    if (state_.is_pending()) report_.identity.format = stored_identity::format_in_recovery;
-    storage_.put_record("identity", to_bytes(report_.identity));
     if (storage_.sync().code == errc::ok) return std::nullopt;
     return service_error{storage_.failure_text(), failure_kind::disk};
   }

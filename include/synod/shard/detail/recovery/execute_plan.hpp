@@ -86,7 +86,6 @@ inline void execute_plan(group_storage& storage, recovery_state& state, stored_i
     if (!storage.record(divergence_record(group)).empty())
       storage.put_record(divergence_record(group), {});
   });
-  if (!plan.history.excludes_old_releases()) identity.format = stored_identity{}.format;
   identity.fence.clear();
   storage.put_record("identity", to_bytes(identity));
   state.set_pending({});

@@ -37,8 +37,6 @@ struct recovery_history {
   std::uint64_t unlisted_torn = 0;
 
   std::uint64_t last_plan() const noexcept { return plans.empty() ? 0 : plans.back(); }
-  /// Whether a release before 0.3.0 would do harm, because it knows nothing of this.
-  bool excludes_old_releases() const noexcept { return !emptied.empty() || !held.empty(); }
   bool has_plan(std::uint64_t id) const { return std::ranges::count(plans, id) != 0; }
 };
 

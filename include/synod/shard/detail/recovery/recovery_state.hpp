@@ -87,11 +87,9 @@ class recovery_state {
   std::optional<adapters::peer_refusal> check(node_id self, bool has_map,
                                               mesh_hello const& from) const {
     node_id const peer = from.peer.from.node;
-    recovery_hello const theirs = from.recovery.value_or(recovery_hello{});
+    recovery_hello const& theirs = from.recovery;
     if (is_pending() || theirs.is_pending) return check_pending(self, peer, theirs);
     if (history().plans.empty() || !has_map) return std::nullopt;
-    if (!from.recovery && history().excludes_old_releases())
-      return mesh_refusal(node_text(peer) + " runs a release before 0.3.0; run the newer program");
     if (SYNOD_MUTANT(mesh_admits_lost_node, from.shard.map_version == 0, true)) return std::nullopt;
     if (SYNOD_MUTANT(recovery_admits_old_history, from.shard.map_version < history().map_version,
                      false)) {
@@ -107,8 +105,8 @@ class recovery_state {
   }
   /// Whether the peer takes part in another recovery than the one that this node has finished.
   bool is_rival(mesh_hello const& from) const {
-    if (is_pending() || !from.recovery || from.shard.map_version == 0) return false;
-    recovery_hello const& theirs = *from.recovery;
+    if (is_pending() || from.shard.map_version == 0) return false;
+    recovery_hello const& theirs = from.recovery;
     return is_fork(theirs) || (theirs.is_pending && from.shard.map_version < history().map_version);
   }
 

@@ -268,9 +268,6 @@ class shard_state : public group_state {
     for (std::uint64_t const key : {ahead, record.ticket, all_waiters}) wait_on(tickets, key);
     return no_answer_yet;
   }
-  std::size_t read(read_image const& request, output out) const {
-    return machine_.read(request, out);
-  }
   std::size_t read(auto const&, output out) const {
     return write_status(call_status::not_understood, out);
   }
@@ -290,7 +287,7 @@ class shard_state : public group_state {
     machine_.drop(request.image);
     return write_status(call_status::done, out);
   }
-  /// As a replica responds that does not know the request.
+  /// It is only valid as a query.
   static std::size_t execute(context const&, pinned_image&, output out) {
     return write_status(call_status::not_understood, out);
   }

@@ -44,7 +44,7 @@ struct lock_request {
 enum class action : std::uint8_t {
   none,     ///< only locks
   query,    ///< sees the state before the transaction
-  capture,  ///< saves the state machine as the image whose number is the call
+  capture,  ///< only in stored logs; see replay/captured_image.hpp
   prepare,  ///< a command with prepare, commit and abort
   apply,    ///< any command; it cannot be undone, so it must be the transaction's only call
   load,     ///< replaces an unused state machine with an image
@@ -141,6 +141,7 @@ struct locked_query {
   byte_view call{};
 };
 
+/// Reserves its number; no node serves it.
 struct read_image {
   std::uint64_t image = 0;
   std::uint64_t offset = 0;
@@ -156,7 +157,7 @@ struct drop_image {
   std::uint64_t image = 0;
 };
 
-/// From `history_version` on. Decodes a written image, so that its `load` takes no time.
+/// Decodes a written image, so that its `load` takes no time.
 struct stage_image {
   std::uint64_t image = 0;
   bool is_empty = false;  ///< nothing was written: the shard is to keep its initial state
@@ -168,20 +169,20 @@ enum class image_step : std::uint8_t {
   release,
 };
 constexpr image_step last_value(image_step) { return image_step::release; }
-/// From `history_version` on. A query for the `image_server` of a node; nothing is replicated.
+/// A query for the `image_server` of a node; nothing is replicated.
 struct pinned_image {
   image_step step = image_step::pin;
   std::uint64_t image = 0;
   transaction id{};
-  /// With `pin`: the seconds of silence after which the client counts as gone. 0: `image_ttl`.
+  /// With `pin`: the seconds of silence after which the client counts as gone.
   std::uint64_t offset = 0;
 };
 
-/// From `schema_version` on. Marks a prepared transaction as in doubt, even in its decider.
+/// Marks a prepared transaction as in doubt, even in its decider.
 struct hold_transaction {
   transaction id{};
 };
-/// From `schema_version` on. A query for the leader's node, which yields `prepared_part`s.
+/// A query for the leader's node, which yields `prepared_part`s.
 struct list_prepared {
   transaction after{};
   bool only_in_doubt = true;
@@ -192,7 +193,7 @@ struct prepared_part {
   bool needs_operator = false;  ///< no log can tell its outcome any more
   std::vector<std::string> keys{};
 };
-/// From `schema_version` on. A query for any leader's node, which yields the `torn_transaction`s.
+/// A query for any leader's node, which yields the `torn_transaction`s.
 struct list_torn {
   std::vector<transaction> dismiss{};
   // The operator's verdicts on transactions in doubt, for all nodes to keep:
@@ -206,7 +207,7 @@ struct torn_transaction {
   std::set<group_id> missing_from{};                    ///< empty: not known
   bool is_certain = false;  ///< otherwise their snapshots may contain it
 };
-/// From `schema_version` on. Beside a shared lock on the whole shard, it makes the request pass
+/// Beside a shared lock on the whole shard, it makes the request pass
 /// that prepared transaction.
 inline lock_request passing(transaction id) noexcept {
   return {mix64(mix64(id.high) ^ id.low), false};
