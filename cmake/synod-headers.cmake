@@ -833,6 +833,7 @@ set(SYNOD_HEADERS
   synod/shard/detail/recovery/survivor_census.hpp
   synod/shard/detail/recovery/transaction_audit.hpp
   synod/shard/detail/recovery/begin_recovery.hpp
+  synod/shard/detail/replay/schemaless_shard.hpp
   synod/shard/log/file_device.hpp
   synod/shard/log/group_contents.hpp
   synod/shard/log/group_log.hpp

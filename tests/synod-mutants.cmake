@@ -173,7 +173,7 @@ if(TEST shard)
     recovery_overlooks_survivors
     shard_recovery_begins_no_era mesh_admits_lost_node machine_upgrades_early
     mesh_admits_older_machine shard_acts_by_own_version txn_runs_before_all_know
-    version_overtakes_prepared_calls
+    version_overtakes_prepared_calls shard_fails_calls_without_schema
     commands_never_yield log_takes_all_commands renewals_wait_for_calls late_calls_are_sent
     queued_proposals_never_expire callers_never_back_off queries_never_yield deferred_queries_never_expire
     renewals_wait_for_the_log commands_starve_queries reads_chase_the_backlog first_groups_take_the_budget

@@ -43,7 +43,7 @@ class shard_client final : public adapters::detail::remote_client, private route
     hello_.peer.from.agrees_by = mesh_protocol;
     hello_.peer.from.process = catalog_.hash();
     hello_.peer.to = any_sharded_node;
-    hello_.shard.settings.machine = machine.released.signature;  // newer nodes go by `calls`
+    hello_.shard.settings.machine = machine.released.signature;  // nodes go by `calls`
     hello_.calls = adapters::calls_in(machine.versions);
   }
 
@@ -99,7 +99,7 @@ class shard_client final : public adapters::detail::remote_client, private route
   }
   bool send_call(node_id hop, call_record const& record) override {
     auto const found = connected_.find(hop);
-    return found != connected_.end() && link_to(found->second).send_call(record, catalog_);
+    return found != connected_.end() && link_to(found->second).send_call(record);
   }
   void on_miss() override { fetch_map(); }
   void on_unavailable(group_id group) override { log_.report_unavailable(group); }

@@ -89,7 +89,6 @@ struct version_goal {
   machine_versions offered;   ///< the same, but with the calls retired that some node has retired
   bool has_met_all = false;   ///< otherwise a further node may have retired further calls
   bool is_original = true;    ///< both are what the service was created with
-  bool began_with_schemas = false;  ///< so a shard reads whole calls before it logs a version
 };
 
 }  // namespace synod::inline SYNOD_ABI::detail::sharding

@@ -10,6 +10,7 @@
 #include <variant>
 
 #include "synod/base/abi.hpp"
+#include "synod/base/mutant.hpp"
 #include "synod/node/detail/call_adapter.hpp"
 #include "synod/shard/detail/machine/shard_versions.hpp"
 #include "synod/shard/detail/transactions/transaction_messages.hpp"
@@ -58,20 +59,29 @@ byte_string adapted_request(byte_view request, auto const& adapt) {
   return edited.finish();
 }
 
+/// Whether the entries have a call that the shard cannot execute yet. `user` may be null.
+inline bool must_wait(payload entries, any_typed_machine const* user) {
+  if (user == nullptr ||
+      SYNOD_MUTANT(shard_fails_calls_without_schema, !replay::awaits_schema(*user), true))
+    return false;
+  bool has_call = false;
+  auto const note = [&](byte_view) { return has_call = true, byte_string{}; };
+  adapted_entries(entries, [&](byte_view request) { return adapted_request(request, note); }, true);
+  return has_call;
+}
+
 /// What a leader makes of the commands for any of its groups.
 struct proposal_adapter {
   std::size_t max_call_bytes = 0;
   call_catalog known{};
 
   /// `user` is null in the metadata group.
-  byte_string operator()(payload entries, any_typed_machine const* user, version_goal const& goal) {
+  byte_string operator()(payload entries, any_typed_machine const* user) {
     if (user == nullptr) return {};
     if (known.empty()) known = call_catalog{user->types()};
-    call_adapter<any_typed_machine> const each{
-        known, *user, shard_versions::reads_whole_calls(*user, goal), max_call_bytes, all_members};
+    call_adapter<any_typed_machine> const each{known, *user, true, max_call_bytes};
     return adapted_entries(
-        entries, [&](byte_view request) { return adapted_request(request, each); },
-        each.all_read_whole_calls);
+        entries, [&](byte_view request) { return adapted_request(request, each); }, true);
   }
 };
 

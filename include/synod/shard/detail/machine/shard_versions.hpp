@@ -20,6 +20,7 @@
 #include "synod/node/detail/call_adapter.hpp"
 #include "synod/service/any_typed_machine.hpp"
 #include "synod/shard/detail/machine/machine_program.hpp"
+#include "synod/shard/detail/replay/schemaless_shard.hpp"
 #include "synod/shard/detail/transactions/transaction_messages.hpp"
 
 namespace synod::inline SYNOD_ABI::detail::sharding {
@@ -80,11 +81,9 @@ class shard_versions {
     if (type_view const type = agreed_type(user, call))
       return type.kind() == type_kind::any || scan_call(members, type) ? call_state::in_force
                                                                        : call_state::rejected;
-    // As a replica before 0.3.0 decides.
-    auto const scanned = scan_call(members, own_type(call));
-    bool const is_known = scanned && scanned->head.form == call_form::trimmed &&
-                          scanned->head.used <= agreed.in_force.calls[place].members.size();
-    return is_known ? call_state::in_force : call_state::rejected;
+    return replay::fits_layout(members, own_type(call), agreed.in_force.calls[place])
+               ? call_state::in_force
+               : call_state::rejected;
   }
   /// Makes `call` refer to the result, if it has unused members that some replica lacks. The
   /// version may have risen since it was prepared, so further members count only as far as they are
@@ -118,10 +117,6 @@ class shard_versions {
   static std::size_t vote_members(any_typed_machine const& user, byte_view call) noexcept {
     type_view const type = agreed_type(user, call, call_role::vote);
     return type.kind() != type_kind::any ? type.children() : all_members;
-  }
-  static bool reads_whole_calls(any_typed_machine const& user, version_goal const& goal) noexcept {
-    return user.has_agreed() ? static_cast<bool>(schema_of(user.agreed().in_force))
-                             : goal.began_with_schemas;
   }
   bool has_retired(byte_view call) const noexcept {
     auto const number = decode_prefix<call_number>(call);

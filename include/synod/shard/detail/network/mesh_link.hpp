@@ -18,7 +18,6 @@
 #include "synod/node/detail/alarm_queue.hpp"
 #include "synod/node/detail/peer_links.hpp"
 #include "synod/node/report_once.hpp"
-#include "synod/shard/detail/machine/request_adapter.hpp"
 #include "synod/shard/detail/map/shard_map.hpp"
 #include "synod/shard/detail/network/mesh_frames.hpp"
 #include "synod/shard/detail/network/network_ports.hpp"
@@ -99,9 +98,8 @@ class mesh_link {
   }
 
   /// False: there is no room for another request. Responses and cancellations are always taken.
-  bool send_call(call_record record) {
+  bool send_call(call_record const& record) {
     bool const is_request = record.verb == call_verb::propose || record.verb == call_verb::query;
-    if (is_request && hello.peer.protocol < history_version) record.what = outcome::unknown;
     if (is_urgent(record) && link_->send_in(SYNOD_MUTANT(shard_renewals_wait_for_the_link,
                                                          lane::control, lane::requests),
                                             2, frame_kind::forwarded, mesh_bytes(record)))
@@ -115,21 +113,6 @@ class mesh_link {
     queued_bytes_ += encoded_size(record);
     link_->set_attached_bytes(queued_bytes_);
     return true;
-  }
-
-  /// The same, for a record that may have typed calls.
-  bool send_call(call_record record, call_catalog const& calls) {
-    if (hello.peer.protocol >= schema_version || record.group == metadata_group ||
-        record.verb > call_verb::query)
-      return send_call(record);
-    auto const trim = [&](byte_view request) {
-      return adapted_request(request, [&](byte_view call) { return trimmed_call(calls, call); });
-    };
-    byte_string const trimmed = record.verb == call_verb::query
-                                    ? trim(record.bytes)
-                                    : adapted_entries({record.bytes, record.count}, trim);
-    if (!trimmed.empty()) record.bytes = trimmed;
-    return send_call(record);
   }
   bool is_congested() const noexcept { return queued_bytes_ > max_queued_bytes / 16; }
 

@@ -207,7 +207,10 @@ class node_network final : private mesh_events, private router_links, private se
   void check_machines() {
     auto const up = [this](node_id id) { return is_up(id); };
     auto const lost = [this](node_id id) { return is_lost(id); };
-    if (!identity_.machines().update(map(), up, lost, log_)) return;
+    bool const has_changed = identity_.machines().update(map(), up, lost, log_);
+    if (std::string const why = machines().obstacle(map(), up, lost); !why.empty())
+      log_.report_recurring(why);
+    if (!has_changed) return;
     mesh_notice const notice = machines().notice();
     for (auto const& each : peers_) mesh_.send_notice(each.first, notice);
     flush_records();
@@ -448,7 +451,7 @@ class node_network final : private mesh_events, private router_links, private se
     note_activity();  // a shard with one replica sends no consensus messages
     if (to == options_.id) return on_call(identity_.self(), record);
     mesh_link* const link = link_to(to);
-    return link != nullptr && link->send_call(record, machines().calls());
+    return link != nullptr && link->send_call(record);
   }
   node_id next_hop(node_id target) override { return is_up(target) ? target : node_id{}; }
   node_id local_reader(group_id group) const override {

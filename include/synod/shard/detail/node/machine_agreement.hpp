@@ -147,6 +147,19 @@ class machine_agreement {
     return true;
   }
 
+  /// Why the shards hold their commands (see `replay::awaits_schema`); empty if they do not.
+  std::string obstacle(shard_map const* map, auto const& is_up, auto const& is_lost) const {
+    if (map == nullptr || !history_ || history_->required.has_schemas() || !own_.has_schemas())
+      return {};
+    for (map_node const& each : map->nodes) {
+      if (is_up(each.id) || is_lost(each.id)) continue;
+      return "commands wait for " + node_text(each.id) +
+             ", because the stored format changes once all nodes have connected; start or replace "
+             "that node";
+    }
+    return {};
+  }
+
  private:
   static constexpr std::string_view record = "machine";
 
@@ -223,7 +236,6 @@ class machine_agreement {
       }
     });
     goal.is_original = synod::equal(goal.offered, history_->original.versions);
-    goal.began_with_schemas = history_->original.has_schemas();
     return goal;
   }
   static void for_each_call(machine_versions& in, auto const& visit) {

@@ -129,7 +129,9 @@ class shard_host final : public hosted_groups, group_owner, adapters::detail::ho
       host_.groups.touch_for_entries(*group, entries.bytes.size()).wake(options_.sleep_after, now);
     if (group == nullptr || !group->leads()) return redirect(group, request);
     auto const respond = [&](answer const& what) { port_.on_answer(request, what); };
-    byte_string const adapted = adapter_(entries, group->state().user(), port_.wanted_version());
+    // The sender repeats them, as during an election.
+    if (must_wait(entries, group->state().user())) return respond(refused(refusal::not_leader));
+    byte_string const adapted = adapter_(entries, group->state().user());
     if (!adapted.empty())
       entries = fitting_prefix({adapted, entries.entries}, max_proposal_bytes, respond);
     auto const is_allowed = [&](byte_view call) { return group->state().allowed_when_full(call); };

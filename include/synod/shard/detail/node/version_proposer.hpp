@@ -28,9 +28,9 @@ class version_proposer {
         group.replica().applied() < group.raft_state().term_start ||
         (!group.has_applied_all() && now < repeat_at_))
       return;
-    // This leader completes all further calls, unless it must still trim them.
-    if (SYNOD_MUTANT(version_overtakes_prepared_calls,
-                     shard_versions::reads_whole_calls(user, goal), false) &&
+    // This leader completes all further calls, or holds them; those must not wait for a
+    // transaction in doubt.
+    if (SYNOD_MUTANT(version_overtakes_prepared_calls, !replay::awaits_schema(user), false) &&
         group.state().has_call_without_members_of(goal.required))
       return;
     repeat_at_ = now + seconds(1);
