@@ -834,6 +834,9 @@ set(SYNOD_HEADERS
   synod/shard/detail/recovery/transaction_audit.hpp
   synod/shard/detail/recovery/begin_recovery.hpp
   synod/shard/detail/replay/schemaless_shard.hpp
+  synod/shard/detail/replay/first_signature.hpp
+  synod/shard/detail/replay/captured_image.hpp
+  synod/shard/detail/replay/unplanned_recovery.hpp
   synod/shard/log/file_device.hpp
   synod/shard/log/group_contents.hpp
   synod/shard/log/group_log.hpp

@@ -26,7 +26,6 @@ namespace synod::inline SYNOD_ABI::coordination {
 /// Takes effect completely or not at all. Rejections: `stale_token`, `stale_receipt`, `conflict` if
 /// a compare fails, and those of the store and the queue.
 struct atomic {
-  static constexpr std::size_t synod_released_members = 5;
   std::vector<fencing_token> holding{};
   std::vector<store_calls::compare> compares{};
   std::vector<receipt> acknowledge{};

@@ -69,7 +69,6 @@ struct acquire {
   using wait_query = await_grant;
   using withdraw_command = withdraw;
   static constexpr bool allowed_when_full = true;
-  static constexpr std::size_t synod_released_members = 8;
   lease_id lease{};
   std::uint64_t request = 0;
   std::string name{};

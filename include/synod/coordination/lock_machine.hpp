@@ -69,8 +69,6 @@ struct lock_machine {
   static constexpr bool snapshot_by_copy = true;
   /// 2: `max_ttl`, and the wait in a new era.
   static constexpr std::uint32_t version = 2;
-  static constexpr std::size_t synod_released_members = 9;
-  static constexpr std::size_t synod_released_calls = 7;
 
   std::uint64_t max_waiters = 100'000;  ///< holders and waiters of all locks
   std::uint64_t max_name_bytes = 1024;

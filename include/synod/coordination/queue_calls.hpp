@@ -177,7 +177,6 @@ using coordination::receipt;
 
 /// Acknowledges and then produces, all or nothing. Creates missing topics. Returns the new offsets.
 struct settle {
-  static constexpr std::size_t synod_released_members = 2;
   std::vector<receipt> acknowledge{};
   std::vector<outgoing> produce{};
   duration delay{};  ///< before the new messages can be received
@@ -190,7 +189,6 @@ struct acknowledge {
 /// Ends deliveries as failed. Their keys stay blocked during the delay.
 struct nack {
   static constexpr bool allowed_when_full = true;
-  static constexpr std::size_t synod_released_members = 3;
   static constexpr duration no_delay{1};
   std::vector<receipt> receipts{};
   duration delay{};          ///< 0: the topic's `retry_backoff`; or `no_delay`
@@ -230,7 +228,6 @@ struct receive {
   using wait_query = assigned;
   using withdraw_command = withdraw;
   static constexpr bool allowed_when_full = true;
-  static constexpr std::size_t synod_released_members = 8;
   lease_id lease{};
   std::uint64_t request = 0;
   std::string topic{};
@@ -286,7 +283,6 @@ struct resolve_dead_letters {
 /// Creates the topic or changes its settings. Administrative if it shortens the retention of
 /// stored messages.
 struct configure_topic {
-  static constexpr std::size_t synod_released_members = 2;
   std::string topic{};
   topic_settings settings{};
   std::uint32_t unchanged = 0;  ///< bit `i`: the topic keeps its value of member `i` of `settings`

@@ -48,8 +48,6 @@ struct queue_machine {
   static constexpr bool snapshot_by_copy = true;
   static constexpr std::uint32_t version = 3;
   static constexpr std::size_t synod_members = 17;
-  static constexpr std::size_t synod_released_members = 14;
-  static constexpr std::size_t synod_released_calls = 18;
 
   std::uint64_t max_names = 10'000;  ///< topics
   std::uint64_t max_groups = 64;     ///< per topic

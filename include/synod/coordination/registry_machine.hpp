@@ -85,7 +85,6 @@ struct registry_machine {
   using entry_key = std::pair<std::string, std::uint64_t>;  ///< service, and version when added
   static constexpr bool snapshot_by_copy = true;
   static constexpr std::uint32_t version = 1;
-  static constexpr std::size_t synod_released_calls = 3;
 
   std::uint64_t max_names = 100'000;    ///< registrations of all services
   std::uint64_t max_name_bytes = 1024;  ///< of a service, address or zone

@@ -183,7 +183,6 @@ struct erase_txn {
 /// Discards the history before `revision`.
 struct compact {
   static constexpr bool allowed_when_full = true;
-  static constexpr std::size_t synod_released_members = 1;
   std::int64_t revision = 0;
   /// Also the events of `revision`. If that is the latest, a revision without events follows it.
   bool inclusive = false;

@@ -70,7 +70,6 @@ struct lease_table {
   using calls = synod::calls<grant_lease, renew_lease, revoke_lease, describe_lease, list_leases,
                              remaining_ttl>;
   static constexpr bool snapshot_by_copy = true;
-  static constexpr std::size_t synod_released_members = 5;
 
   std::uint64_t max_leases = 1'000'000;
   duration max_ttl = seconds(9'000'000'000);

@@ -14,6 +14,7 @@
 #include "synod/base/abi.hpp"
 #include "synod/machine/agreed_version.hpp"
 #include "synod/machine/typed_machine.hpp"
+#include "synod/reflect/fingerprint.hpp"
 
 namespace synod::inline SYNOD_ABI::detail::sharding {
 
@@ -46,7 +47,7 @@ inline struct_layout const* find_call(machine_versions const& in, std::size_t nu
 }
 
 struct machine_program {
-  std::uint64_t signature = 0;  ///< a hash of the rest, without schemas; all that cf587d5 has
+  std::uint64_t signature = 0;  ///< a hash of the rest, without schemas
   machine_versions versions{};
   std::vector<call_number> transactional{};  ///< the commands with prepare, commit and abort
 
@@ -58,12 +59,6 @@ struct machine_program {
     return !lacks_hooks_of(other) && !other.lacks_hooks_of(*this);
   }
   bool has_schemas() const noexcept { return !versions.empty() && schema_of(versions.front()); }
-  /// As a release before 0.3.0 describes it.
-  machine_program without_schemas() const {
-    machine_program older = *this;
-    for (machine_version& each : older.versions) drop_schema(each);
-    return older;
-  }
   bool lacks_hooks_of(machine_program const& other) const noexcept {
     return std::ranges::any_of(other.transactional, [this](call_number number) {
       struct_layout const* const own = find_call(versions, number);
@@ -72,13 +67,20 @@ struct machine_program {
   }
 };
 
+/// `hooks`: whether each call is transactional.
+inline std::uint64_t signature_of(machine_versions versions, auto const& hooks) {
+  for (machine_version& each : versions) drop_schema(each);
+  fingerprint_fold fold;
+  fold.add(versions);
+  fold.add(hooks);
+  return fold.value();
+}
+
 /// This process's program. It is neither stored nor sent.
 struct local_program : machine_program {
-  local_program(machine_program own = {})
-      : machine_program(std::move(own)), released(without_schemas()) {}
+  local_program(machine_program own = {}) : machine_program(own), released(std::move(own)) {}
 
-  /// What cf587d5 made of the same source: without the calls, members and versions that synod's own
-  /// state machines have gained since. To this program, that is an earlier state machine.
+  /// The same source under protocol 8 (replay/first_signature.hpp). Clients present its signature.
   machine_program released;
   program_types types;
 };

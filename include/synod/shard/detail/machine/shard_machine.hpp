@@ -20,6 +20,7 @@
 #include "synod/service/any_typed_machine.hpp"
 #include "synod/service/call_type.hpp"
 #include "synod/shard/detail/machine/shard_versions.hpp"
+#include "synod/shard/detail/replay/captured_image.hpp"
 #include "synod/shard/detail/transactions/transaction_messages.hpp"
 
 namespace synod::inline SYNOD_ABI::detail::sharding {
@@ -260,7 +261,7 @@ class shard_machine {
     return call_status::done;
   }
   call_status stage(context const& in, stage_image const& request) {
-    if (!has_history_rules) return call_status::not_understood;  // as an older replica responds
+    if (!has_history_rules) return call_status::not_understood;  // as under protocol 8
     if (data_.is_used) return call_status::already_exists;
     if (staged_ && staged_->about.is_prepared) return call_status::busy;
     reply<staged_image> made = request.is_empty ? staged_image{{.header = header_at(in)}, user_}
@@ -350,14 +351,8 @@ class shard_machine {
     return (images[image] = {in.now + config_.limits.image_ttl, in.index}).bytes;
   }
   std::size_t capture(context const& in, byte_view call, std::span<std::byte> out) {
-    auto const image = decode<std::uint64_t>(call);
-    if (!image) return write_status(call_status::invalid_argument, out);
-    image_header const header = header_at(in);
-    std::uint64_t const size = encoded_size(header) + shard_versions::saved_size(user_);
-    if (size > config_.limits.max_image_bytes)
-      return write_status(call_status::value_too_large, out);
-    shard_versions::save(user_, new_image(in, *image) = to_bytes(header));
-    return write_value(size, out);
+    auto const buffer = [&](std::uint64_t image) -> byte_string& { return new_image(in, image); };
+    return replay::capture(user_, header_at(in), call, config_.limits.max_image_bytes, buffer, out);
   }
   /// The floor is 0 for a load without an era.
   static std::optional<era_load> read_load(byte_reader& from, byte_view call) {
@@ -387,7 +382,7 @@ class shard_machine {
     if (data_.is_used) return call_status::already_exists;
     byte_reader request{call};
     std::optional<era_load> const load = read_load(request, call);
-    // Until all replicas know eras, reject one as the older programs do.
+    // Protocol 8 has no eras.
     if (!load || !request.at_end() || (load->floor != 0 && !has_history_rules))
       return call_status::not_found;
     if (load->floor > machine::detail::max_era_floor) return call_status::invalid_argument;

@@ -4,7 +4,6 @@
 
 #include "synod/base/detail/suspend_macros.inc"
 
-#include <algorithm>
 #include <array>
 #include <cstddef>
 #include <cstdint>
@@ -15,6 +14,7 @@
 
 #include "synod/base/abi.hpp"
 #include "synod/service/call_type.hpp"
+#include "synod/shard/detail/replay/first_signature.hpp"
 #include "synod/shard/detail/transactions/shard_state.hpp"
 #include "synod/shard/detail/transactions/transaction_hooks.hpp"
 
@@ -124,50 +124,6 @@ state_factory shard_factory(Machine initial = {}, transaction_limits const& limi
   };
 }
 
-/// `hooks`: whether each call is transactional.
-inline std::uint64_t signature_of(machine_versions versions, auto const& hooks) {
-  for (machine_version& each : versions) drop_schema(each);
-  fingerprint_fold fold;
-  fold.add(versions);
-  fold.add(hooks);
-  return fold.value();
-}
-
-// Only synod's own machines and calls declare these two numbers.
-template <class T>
-consteval std::size_t released_members() {
-  if constexpr (requires { T::synod_released_members; }) return T::synod_released_members;
-  return all_members;
-}
-template <class Machine>
-consteval std::size_t released_calls() {
-  if constexpr (requires { Machine::synod_released_calls; }) return Machine::synod_released_calls;
-  return numbers_per_list;
-}
-template <class Machine, class... Calls>
-void reduce_to_released(machine_version& known, calls<Calls...>) {
-  auto const cut = [](auto& list, std::size_t size) { list.resize(std::min(list.size(), size)); };
-  [[maybe_unused]] std::size_t place = 0;
-  (cut(known.calls[place++].members, released_members<Calls>()), ...);
-  cut(known.calls, released_calls<Machine>());
-  cut(known.state.members, released_members<Machine>());
-  if (released_calls<Machine>() != numbers_per_list) known.rules = 0;
-}
-/// `Owners` are the machine and its parts, and `Lists` their calls.
-template <class Machine, class... Owners, class... Lists>
-void set_released(machine_program& program, calls<Owners...>, calls<Lists...>) {
-  using dispatch = hook_dispatch<Machine>;
-  std::size_t list = 0;
-  (reduce_to_released<Owners>(program.versions[list++], Lists{}), ...);
-  std::array<bool, (std::min(count_of<Lists>, released_calls<Owners>()) + ...)> hooks{};
-  auto from = dispatch::has_hooks.begin();
-  auto to = hooks.begin();
-  ((to = std::copy_n(from, std::min(count_of<Lists>, released_calls<Owners>()), to),
-    from += count_of<Lists>),
-   ...);
-  program.signature = signature_of(program.versions, hooks);
-}
-
 template <class Machine>
 local_program program_of() {
   using dispatch = hook_dispatch<Machine>;
@@ -180,7 +136,8 @@ local_program program_of() {
   program.types = describe_program<Machine, true>();
   if constexpr (is_composed<Machine>) {
     using owners = typename joined_lists<calls<Machine>, typename routing<Machine>::parts>::type;
-    set_released<Machine>(program.released, owners{}, typename routing<Machine>::lists{});
+    replay::reduce(program.released, dispatch::has_hooks, owners{},
+                   typename routing<Machine>::lists{});
   }
   return program;
 }

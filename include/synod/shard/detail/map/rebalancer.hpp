@@ -14,6 +14,7 @@
 #include "synod/shard/detail/map/control_task.hpp"
 #include "synod/shard/detail/map/metadata_state.hpp"
 #include "synod/shard/detail/node/cluster_health.hpp"
+#include "synod/shard/detail/replay/unplanned_recovery.hpp"
 
 namespace synod::inline SYNOD_ABI::detail::sharding {
 
@@ -41,20 +42,13 @@ class rebalancer final : public control_task {
     propose(metadata::start_moves{editor()->map().version, std::move(moves)});
   }
 
-  /// After a forced recovery by release 0.2.0, which has no plan, the group continues from the
-  /// newest map of all survivors. Clients may hold later versions, from the lost nodes.
-  void initialize(shard_map known) {
-    constexpr std::uint64_t skipped_versions = 1'000'000;
-    auto const is_lost = [this](map_node const& each) { return node_.is_lost(each.id); };
-    if (node_.recovered_version() == 0 && std::ranges::any_of(known.nodes, is_lost)) {
-      for (map_node const& each : known.nodes) {
-        if (!is_lost(each) && !node_.reaches(each.id)) return;
-      }
-      known.version += skipped_versions;
-    } else if (known.version != 1 && known.version != node_.recovered_version()) {
-      return;
+  void initialize(shard_map const& known) {
+    if (replay::has_unplanned_recovery(node_, known)) {
+      if (auto const map = replay::recovered_map(node_, known))
+        propose(metadata::initialize{encode_map(*map)});
+    } else if (known.version == 1 || known.version == node_.recovered_version()) {
+      propose(metadata::initialize{encode_map(known)});
     }
-    propose(metadata::initialize{encode_map(known)});
   }
 
   void propose(metadata::command const& request) {

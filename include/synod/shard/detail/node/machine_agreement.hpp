@@ -26,6 +26,7 @@
 #include "synod/shard/detail/group_storage.hpp"
 #include "synod/shard/detail/map/shard_map.hpp"
 #include "synod/shard/detail/network/mesh_link.hpp"
+#include "synod/shard/detail/replay/first_signature.hpp"
 
 namespace synod::inline SYNOD_ABI::detail::sharding {
 
@@ -43,19 +44,21 @@ class machine_agreement {
   maybe_error open(local_program const& own, std::optional<std::uint64_t> created_with,
                    bool is_new = false) {
     own_ = own;
-    released_ = own.released;
+    client_signature_ = own.released.signature;
     types_ = own.types;
     calls_ = call_catalog{own.types};
     if (!created_with) return std::nullopt;
-    auto stored = decode<machine_history>(storage_.record(record));
-    machine_program original = *created_with == own_.signature ? own_ : released_;
-    if (!is_new) original = original.without_schemas();
-    if (!stored && *created_with != original.signature) {
+    if (auto stored = decode<machine_history>(storage_.record(record))) {
+      set_history(*std::move(stored));
+    } else if (is_new) {
+      set_history({own_, own_});
+    } else if (auto const original = replay::program_with(*created_with, own)) {
+      set_history({*original, *original});
+    } else {
       return service_error{
           "data: another machine type or version than the directory was created with. To "
           "upgrade the state machine, first run this version of synod with the previous one"};
     }
-    set_history(stored ? *std::move(stored) : machine_history{original, original});
     std::string const fault = fault_of(own_, history_->required, types_);
     if (fault.empty()) return std::nullopt;
     return service_error{"data: this program has " + fault};
@@ -79,7 +82,7 @@ class machine_agreement {
     std::uint64_t const theirs = client.shard.settings.machine;
     bool const checks_itself = calls_.differs_from(client.peer.from.process);
     if (client.peer.from.process != 0) ours.peer.from.incarnation = calls_.hash();
-    if (agrees || checks_itself || theirs == own_.signature || theirs == released_.signature)
+    if (agrees || checks_itself || theirs == own_.signature || theirs == client_signature_)
       ours.shard.settings.machine = theirs;
     return ours;
   }
@@ -248,7 +251,7 @@ class machine_agreement {
   group_storage& storage_;
   node_id self_;
   machine_program own_;
-  machine_program released_;
+  std::uint64_t client_signature_ = 0;  // that a client of the same source presents
   program_types types_;
   call_catalog calls_;
   std::optional<machine_history> history_;  // empty until the node has joined
