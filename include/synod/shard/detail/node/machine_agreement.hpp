@@ -21,6 +21,7 @@
 
 #include "synod/base/abi.hpp"
 #include "synod/base/mutant.hpp"
+#include "synod/node/detail/call_catalog.hpp"
 #include "synod/reflect/equality.hpp"
 #include "synod/service/detail/service_error.hpp"
 #include "synod/shard/detail/group_storage.hpp"

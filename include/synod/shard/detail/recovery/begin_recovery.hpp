@@ -77,6 +77,7 @@ class recovery_directory {
     return std::nullopt;
   }
   maybe_error commit() {
+    storage_.put_record("protocol", to_bytes(stored_protocol));
     if (storage_.sync().code == errc::ok) return std::nullopt;
     return service_error{storage_.failure_text(), failure_kind::disk};
   }

@@ -14,6 +14,7 @@
 #include <vector>
 
 #include "synod/base/abi.hpp"
+#include "synod/machine/detail/caller_stamp.hpp"
 #include "synod/machine/session_commands.hpp"
 #include "synod/raft/core.hpp"
 #include "synod/replica/detail/logged_commands.hpp"
