@@ -7,6 +7,7 @@
 #include <string>
 
 #include "synod/shard/detail/map/control_plane.hpp"
+#include "synod/shard/detail/transactions/transaction_messages.hpp"
 #include "synod/shard/shard_admin.hpp"
 #include "tests/support/catch.hpp"
 
@@ -66,6 +67,8 @@ struct fake_metadata final : synod::detail::scheduler, shard_calls {
     after(milliseconds(10), [=, this] {
       if (deadline < time) return then(call_status::timed_out, {});
       if (is_down) return deliver(how, request, deadline, then);
+      if (how == delivery::question && request == metadata::query_bytes(metadata::read_health{}))
+        return then(call_status::done, to_bytes(true, cluster_health{}));
       std::byte out[4096];
       std::size_t const size =
           how == delivery::question ? state.query(request, out) : state.apply({}, request, out);

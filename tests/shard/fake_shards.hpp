@@ -10,6 +10,7 @@
 #include <utility>
 #include <vector>
 
+#include "synod/shard/detail/calls/node_view.hpp"
 #include "synod/shard/detail/machine/typed_shard.hpp"
 #include "synod/shard/detail/transactions/resolver.hpp"
 #include "synod/shard/sharded.hpp"
@@ -128,6 +129,11 @@ class fake_world final : public synod::detail::scheduler,
     if (options.cancel && options.cancel->is_cancelled())
       return reject(one, call_status::cancelled);
     if (timeout == synod::duration{}) return reject(one, call_status::timed_out);
+    if (std::ranges::equal(one->bytes, sharding::node_view_query)) {
+      return after({}, [this, one] {
+        respond(*one, call_status::done, sharding::to_bytes(sharding::node_view{}));
+      });
+    }
     if (one->shard == sharding::metadata_group) return reject(one, call_status::shard_unavailable);
     auto const end = [this, one](call_status why) {
       respond(*one, one->is_query ? why : call_status::unknown);

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: BSL-1.0
 // Rolling upgrades of the state machine of a sharded service.
 #include <set>
+#include <vector>
 
 #include "synod/adapters/files/sharded_backup.hpp"
 #include "tests/shard/net_rig.hpp"
@@ -47,16 +48,23 @@ struct upgrade_rig : net_rig {
       start({id});
     }
   }
-  /// Those in `older` describe the machine as a release before 0.3.0 does.
   template <class Machine>
-  void bootstrap(ids older = {}) {
+  void bootstrap() {
     for (std::size_t const id : {1U, 2U, 3U}) {
       wipe(id);
       install<Machine>(id);
     }
     reset_clients();
-    for (std::size_t const id : older) hosts[id].machine = hosts[id].machine.without_schemas();
     start({1, 2, 3});
+  }
+  /// Leaves the nodes stopped, with directories that have only the signature of `v1::bank`.
+  void store_under_protocol_8() {
+    bootstrap<v1::bank>();
+    for (std::size_t const id : {1U, 2U, 3U}) {
+      kill(id);
+      hosts[id].disk->put_record("machine", {});
+      REQUIRE(hosts[id].disk->sync().code == errc::ok);
+    }
   }
 
   static std::string key(std::uint32_t shard) {
@@ -249,37 +257,69 @@ TEST_CASE_METHOD(upgrade_rig, "machine upgrade: an incompatible program changes 
   check_replicas();
 }
 
-// As when one of synod's own state machines has grown since cf587d5, which stored only a signature.
-TEST_CASE_METHOD(upgrade_rig, "machine upgrade: from the released form of the same source") {
-  bootstrap<v1::bank>({1, 2, 3});
-  old_client.call(ann, v1::deposit{ann, 10}).value();
+// As when one of synod's own state machines has grown since protocol 8.
+TEST_CASE_METHOD(upgrade_rig, "machine upgrade: from the first form of the same source") {
+  store_under_protocol_8();
   for (std::size_t const id : {1U, 2U, 3U}) {
-    check_new_calls(call_status::not_understood);
+    install<v2::bank>(id);
+    hosts[id].machine.released = program_of<v1::bank>();
+  }
+  start({1, 2, 3});
+  check_new_calls(call_status::done);
+  check_replicas();
+}
+
+TEST_CASE_METHOD(upgrade_rig,
+                 "machine upgrade: a directory without schemas needs the same machine") {
+  store_under_protocol_8();
+  roll<v2::bank>({1});
+  CHECK(has_failed(1, "first run this version of synod with the previous one"));
+  roll<v1::bank>({1, 2, 3});
+  roll<v2::bank>({1, 2, 3});
+  check_new_calls(call_status::done);
+}
+
+TEST_CASE_METHOD(upgrade_rig, "machine upgrade: commands wait until a schema is in force",
+                 "[shard_fails_calls_without_schema]") {
+  store_under_protocol_8();
+  start({1, 2});
+  CHECK(has_reported("commands wait for node 3"));
+  CHECK(balance(ann) == 0);
+  CHECK(old_client.call(ann, v1::deposit{ann, 1}).status() == call_status::shard_unavailable);
+
+  std::vector<call_status> outcomes;
+  auto const note = [&](auto const& outcome) { outcomes.push_back(outcome.status()); };
+  call_options const patient{.timeout = minutes(10)};
+  old_client.call(ann, v1::deposit{ann, 10}, patient, note);
+  old_client.transact(on(ann, v1::deposit{ann, 10}), on(bob, v1::deposit{bob, 10}), patient, note);
+  world.pass(seconds(30));
+  CHECK(outcomes.empty());
+
+  bool const is_replaced = GENERATE(false, true);
+  if (is_replaced) {
+    roll<v1::bank>({4});
+    old_client.replace_node(3, "4=h:14").value();
+  } else {
+    start({3});
+  }
+  world.pass(seconds(60));
+  CHECK(outcomes == std::vector{call_status::done, call_status::done});
+  CHECK(balance(ann) == 20);
+  check_replicas({1, 2, is_replaced ? 4U : 3U});
+}
+
+TEST_CASE_METHOD(upgrade_rig, "machine upgrade: a late initial node of a cluster without schemas") {
+  for (std::size_t const id : {1U, 2U, 3U, 4U}) install<v1::bank>(id);
+  start({1, 2});
+  for (std::size_t const id : {1U, 2U}) {
     kill(id);
     hosts[id].disk->put_record("machine", {});
     REQUIRE(hosts[id].disk->sync().code == errc::ok);
-    install<v2::bank>(id);
-    hosts[id].machine.released = program_of<v1::bank>();
-    start({id});
-    check_replicas();
   }
-  check_new_calls(call_status::done);
-  CHECK(balance(ann) == 10);
-}
-
-TEST_CASE_METHOD(upgrade_rig, "machine upgrade: a directory and a client of cf587d5") {
-  bootstrap<v1::bank>({1, 2, 3});
-  caller<v1::bank> const released{*this, machine_program{program_of<v1::bank>().signature}};
-  released.call(ann, v1::deposit{ann, 10}).value();
-  kill(1);
-  hosts[1].disk->put_record("machine", {});
-  REQUIRE(hosts[1].disk->sync().code == errc::ok);
-  roll<v2::bank>({1});
-  CHECK(has_failed(1, "first run this version of synod with the previous one"));
-  roll<v1::bank>({1});
-  roll<v2::bank>({1, 2, 3});
-  check_new_calls(call_status::done);
-  CHECK(released.call(ann, balance_of{ann}).value() == 10);
+  start({1, 2, 3, 4});
+  CHECK(has_reported("node 3 has not taken part in the bootstrap"));
+  old_client.replace_node(3, "4=h:14").value();
+  CHECK(old_client.call(ann, v1::deposit{ann, 10}, {.timeout = minutes(2)}).done());
 }
 
 TEST_CASE_METHOD(upgrade_rig, "machine upgrade: a node added without `joins` still stops") {

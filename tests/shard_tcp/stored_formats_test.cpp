@@ -1,8 +1,11 @@
 // SPDX-License-Identifier: BSL-1.0
 // The directories and the backups of compatibility/fixtures/write_sharded.cpp and
 // write_diverged.cpp.
+#include <chrono>
 #include <cstdint>
 #include <filesystem>
+#include <functional>
+#include <future>
 #include <memory>
 #include <string>
 #include <vector>
@@ -94,11 +97,14 @@ std::int64_t revision_of(store_node& node, std::uint32_t shard) {
 }
 
 /// One transaction on all shards, which also shows that no key is left locked.
-void write_everywhere(store_node& node, int count) {
+synod::call_status try_writing(store_node& node, int count) {
   auto const written = co::sharded_store{node}.transact([&](co::transaction& tx) {
     for (int i = 0; i < 16; ++i) tx.put("written/" + std::to_string(i), std::to_string(count));
   });
-  REQUIRE(written.status() == synod::call_status::done);
+  return written.status();
+}
+void write_everywhere(store_node& node, int count) {
+  REQUIRE(try_writing(node, count) == synod::call_status::done);
 }
 
 std::string peer_list(std::uint64_t nodes) {
@@ -123,23 +129,31 @@ synod::sharded_options node_options(std::uint64_t id, std::string const& peers,
 }  // namespace
 
 TEST_CASE("a sharded cluster continues from its directories") {
-  synod::test::stored_fixture const stored{GENERATE(as<char const*>{}, "cf587d5-sharded",
-                                                    "sharded-protocol-9", "1a226ec5-sharded",
-                                                    "32f306fa-sharded")};
+  std::string const name = GENERATE(as<char const*>{}, "cf587d5-sharded", "sharded-protocol-9",
+                                    "1a226ec5-sharded", "32f306fa-sharded");
+  INFO(name);
+  synod::test::stored_fixture const stored{name};
   REQUIRE(std::filesystem::exists(stored / "1/group-snapshot-1"));
+  bool const has_schemas = name == "32f306fa-sharded";
   std::string const peers = peer_list(4);
   // Without node 1, shards 1 and 3 need the replicas that were moved to node 4.
   for (int start = 0; std::uint64_t const first : {2U, 1U}) {
     std::vector<std::unique_ptr<store_node>> nodes;
-    for (std::uint64_t id = first; id <= 4; ++id) {
+    auto const start_node = [&](std::uint64_t id) {
       nodes.push_back(
           std::make_unique<store_node>(node_options(id, peers, stored / std::to_string(id))));
-    }
+    };
+    for (std::uint64_t id = first; id <= 4; ++id) start_node(id);
     store_node& node = *nodes.front();
     check_contents(node);
     check_history(node);
     check_placement(node);
-    write_everywhere(node, ++start);
+    auto written = std::async(std::launch::async, try_writing, std::ref(node), ++start);
+    if (first != 1 && !has_schemas) {
+      CHECK(written.wait_for(std::chrono::seconds(1)) == std::future_status::timeout);
+      start_node(1);
+    }
+    REQUIRE(written.get() == synod::call_status::done);
     for (std::uint32_t shard = 0; shard < shard_count; ++shard)
       CHECK(revision_of(node, shard) == stored_revisions[shard] + start);
     for (auto const& each : nodes) CHECK(each->failure().empty());
