@@ -4,12 +4,16 @@
 
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <memory>
+#include <optional>
 #include <random>
 #include <set>
 #include <utility>
+#include <variant>
 #include <vector>
 
+#include "synod/shard/detail/backup/backup_records.hpp"
 #include "synod/shard/detail/calls/node_view.hpp"
 #include "synod/shard/detail/machine/typed_shard.hpp"
 #include "synod/shard/detail/transactions/resolver.hpp"
@@ -164,6 +168,8 @@ class fake_world final : public synod::detail::scheduler,
     std::size_t size = 0;
     if (std::ranges::equal(one->bytes, sharding::limits_query)) {
       size = synod::detail::respond(synod::machine::session_response{}, buffer());
+    } else if (auto const served = serve_image(g, one->bytes)) {
+      size = *served;
     } else if (one->is_query) {
       one->awaited = keys_of([&] { size = states_[g]->query(one->bytes, buffer()); });
       if (size == synod::no_answer_yet) return parked_[g].push_back(one);
@@ -180,6 +186,28 @@ class fake_world final : public synod::detail::scheduler,
             respond(*one, call_status::done, response);
           });
     if (!one->is_query && on_entry) on_entry(g, one->bytes);
+  }
+  /// As an `image_server` does, for one backup at a time. Empty for other requests.
+  std::optional<std::size_t> serve_image(group_id g, sharding::byte_view bytes) {
+    using sharding::image_step;
+    auto const decoded = synod::decode<sharding::data_request>(bytes);
+    auto const* const asked = decoded ? std::get_if<sharding::pinned_image>(&*decoded) : nullptr;
+    if (asked == nullptr) return std::nullopt;
+    sharding::byte_string& image = images_[g];
+    if (asked->step == image_step::measure)
+      return sharding::write_value(std::uint64_t{image.size()}, buffer());
+    if (asked->step == image_step::read) {
+      auto const rest = sharding::byte_view{image}.subspan(static_cast<std::size_t>(asked->offset));
+      return sharding::write_value(
+          rest.first(std::min<std::size_t>(rest.size(), sharding::backup_chunk_bytes)), buffer());
+    }
+    if (asked->step == image_step::pin) {
+      if (!shard(g).is_locked_by(asked->id))
+        return sharding::write_status(call_status::conflict, buffer());
+      image = sharding::to_bytes(shard(g).contents().header_at({{index_}, now_, {}}));
+      sharding::shard_versions::save(*shard(g).user(), image);
+    }
+    return sharding::write_status(call_status::done, buffer());
   }
   /// A query that waits for locks is rerun only if it is woken; the others after every change.
   void change(group_id g, std::function<void()> const& how) {
@@ -226,6 +254,7 @@ class fake_world final : public synod::detail::scheduler,
   std::uint64_t index_ = 0;
   bool is_running_ = false;
   std::set<std::uint64_t> keys_;
+  std::map<group_id, sharding::byte_string> images_;
   std::vector<std::unique_ptr<fake_link>> links_;
   std::vector<std::unique_ptr<sharding::group_state>> states_;
   std::vector<std::vector<pointer>> parked_;

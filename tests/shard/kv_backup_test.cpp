@@ -174,6 +174,19 @@ TEST_CASE_METHOD(backed_up, "sharded restore: upgrades a state machine, but does
   CHECK(restore_error(first_again).find("a newer version of it: ") != std::string::npos);
 }
 
+TEST_CASE_METHOD(backed_up, "sharded backup: a capture in a stored log still saves an image") {
+  namespace sharding = synod::detail::sharding;
+  constexpr std::uint64_t image = 7;
+  sharding::runner_of(service).run(
+      {{0, {{std::nullopt, false}}, sharding::action::capture, sharding::to_bytes(image)}}, {},
+      [](auto const&) {});
+  service.world.pass(synod::seconds(1));
+  sharding::byte_string state;
+  service.world.shard(0).user()->save(state);
+  CHECK(service.world.shard(0).contents().data().images.at(image).bytes.size() ==
+        sharding::to_bytes(sharding::image_header{}).size() + state.size());
+}
+
 TEST_CASE("sharded restore: reads format 1") {
   synod::test::stored_fixture const stored{"sharded-backup-1"};
   fake_store target;
