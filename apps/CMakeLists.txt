@@ -93,8 +93,6 @@ if(NOT SYNOD_MISSING_server)
   list(FILTER server EXCLUDE REGEX "/make_service.cpp$") # the fault tests have another
   add_library(synod-server-main OBJECT ${server})
   target_link_libraries(synod-server-main PUBLIC synod-daemon synod-server-libraries)
-  add_custom_target(synod-server-parts) # its earlier name
-  add_dependencies(synod-server-parts synod-server-main)
   target_link_libraries(synod-server PRIVATE synod-server-main)
 else()
   message(STATUS "synod: leaving out synod-server; missing: ${SYNOD_MISSING_server}")

@@ -104,7 +104,6 @@ set(SYNOD_HEADERS
   synod/hash/policy.hpp
   synod/hash/xxh3.hpp
   synod/hash/xxh3_constexpr.hpp
-  synod/hash/xxh3_digest.hpp
   synod/hash/xxh64.hpp
   synod/hash/xxh64_constexpr.hpp
   synod/hash/xxhash.hpp
@@ -896,48 +895,6 @@ set(SYNOD_HEADERS
   synod/adapters/files/file_record.hpp
   synod/adapters/files/log_thread.hpp
   synod/adapters/files/posix_files.hpp
-  # deprecated names and include paths
-  synod/base/window.hpp
-  synod/consensus/durable_log.hpp
-  synod/legacy_names.hpp
-  synod/net/byte_queue.hpp
-  synod/net/transport.hpp
-  synod/raft/by_quorum.hpp
-  synod/raft/candidate.hpp
-  synod/raft/commitment.hpp
-  synod/raft/contact.hpp
-  synod/raft/election.hpp
-  synod/raft/emission.hpp
-  synod/raft/follower.hpp
-  synod/raft/leader.hpp
-  synod/raft/reads.hpp
-  synod/raft/replication.hpp
-  synod/raft/snapshots.hpp
-  synod/replica/asker.hpp
-  synod/replica/clock.hpp
-  synod/replica/collector.hpp
-  synod/replica/engine.hpp
-  synod/replica/errand.hpp
-  synod/replica/errands.hpp
-  synod/replica/executor.hpp
-  synod/replica/outbox.hpp
-  synod/replica/reads.hpp
-  synod/replica/responder.hpp
-  synod/replica/stamps.hpp
-  synod/sim/counting_clients.hpp
-  synod/sim/detail/counter_workload.hpp
-  synod/sim/detail/disk_testing.hpp
-  synod/sim/detail/key_check.hpp
-  synod/sim/disks.hpp
-  synod/sim/exactly_once.hpp
-  synod/sim/fresh_reads.hpp
-  synod/sim/host.hpp
-  synod/sim/log_clients.hpp
-  synod/sim/log_model.hpp
-  synod/sim/mailbag.hpp
-  synod/sim/node.hpp
-  synod/sim/plain_clients.hpp
-  synod/sim/upkeep.hpp
   # net
   synod/net/loopback.hpp
   # replica
@@ -1002,6 +959,9 @@ set(SYNOD_HEADERS
   synod/sim/client_history.hpp
   synod/sim/clock.hpp
   synod/sim/connections.hpp
+  synod/sim/detail/counter_workload.hpp
+  synod/sim/detail/disk_testing.hpp
+  synod/sim/detail/key_check.hpp
   synod/sim/contact_oracle.hpp
   synod/sim/cuts.hpp
   synod/sim/event_queue.hpp
@@ -1054,11 +1014,11 @@ set(SYNOD_RANGES_HEADERS
 set(SYNOD_ROCKSDB_HEADERS
   synod/adapters/rocksdb/detail/directory_guard.hpp
   synod/adapters/rocksdb/detail/disk_edit.hpp
-  synod/adapters/rocksdb/detail/format_1.hpp
+  synod/adapters/rocksdb/detail/replay/format_1.hpp
   synod/adapters/rocksdb/detail/guarded_environment.hpp
   synod/adapters/rocksdb/detail/loading.hpp
   synod/adapters/rocksdb/detail/log_writer.hpp
-  synod/adapters/rocksdb/detail/migration.hpp
+  synod/adapters/rocksdb/detail/replay/migration.hpp
   synod/adapters/rocksdb/detail/open_database.hpp
   synod/adapters/rocksdb/detail/opening.hpp
   synod/adapters/rocksdb/detail/private_files.hpp
@@ -1079,13 +1039,10 @@ set(SYNOD_ASIO_HEADERS
   synod/service.hpp
   synod/adapters/asio/asio_transport.hpp
   synod/adapters/asio/async_call.hpp
-  synod/adapters/asio/byte_buffer.hpp
   synod/adapters/asio/call_attempt.hpp
   synod/adapters/asio/call_error.hpp
   synod/adapters/asio/call_group.hpp
   synod/adapters/asio/call_host.hpp
-  synod/adapters/asio/checked_options.hpp
-  synod/adapters/asio/client_calls.hpp
   synod/adapters/asio/client_connections.hpp
   synod/adapters/asio/client_host.hpp
   synod/adapters/asio/detail/loopback_check.hpp
@@ -1135,20 +1092,8 @@ set(SYNOD_ASIO_HEADERS
   synod/adapters/asio/detail/call_host.ipp
   synod/adapters/asio/detail/host_definitions.ipp
   synod/adapters/asio/encryption.hpp
-  synod/adapters/asio/large_machine.hpp
-  synod/adapters/asio/node_list.hpp
-  synod/adapters/asio/node_notes.hpp
-  synod/adapters/asio/node_reports.hpp
-  synod/adapters/asio/peer_address.hpp
-  synod/adapters/asio/peer_frames.hpp
-  synod/adapters/asio/peer_handler.hpp
-  synod/adapters/asio/peer_hello.hpp
-  synod/adapters/asio/peer_options.hpp
-  synod/adapters/asio/reconfiguration.hpp
   synod/adapters/asio/recover.hpp
-  synod/adapters/asio/redial_pause.hpp
   synod/adapters/asio/replica_host.hpp
-  synod/adapters/asio/report_once.hpp
   synod/adapters/asio/running_host.hpp
   synod/adapters/asio/service_host.hpp
   synod/adapters/asio/service_node.hpp
@@ -1204,7 +1149,6 @@ set(SYNOD_ETCD_HEADERS
   synod/adapters/etcd/call_table.hpp
   synod/adapters/etcd/connection.hpp
   synod/adapters/etcd/dialer.hpp
-  synod/adapters/etcd/error_log.hpp
   synod/adapters/etcd/failures.hpp
   synod/adapters/etcd/fields.hpp
   synod/adapters/etcd/grpc_loop.hpp

@@ -18,7 +18,7 @@ foreach(component IN ITEMS tls rocksdb)
   endif()
 endforeach()
 list(FILTER shared_headers INCLUDE REGEX "\\.hpp$")
-list(FILTER shared_headers EXCLUDE REGEX "/(fmt|xxhash|legacy_names|[a-z]+_implementation)\\.hpp$") # they change what a program means
+list(FILTER shared_headers EXCLUDE REGEX "/(fmt|xxhash|[a-z]+_implementation)\\.hpp$") # they change what a program means
 list(FILTER shared_headers EXCLUDE REGEX "/sim/(detail/(node|shard|service)_|simulate_disk)") # each has one user
 list(TRANSFORM shared_headers PREPEND "${PROJECT_SOURCE_DIR}/")
 list(APPEND shared_headers "${PROJECT_SOURCE_DIR}/tests/support/shared_instances.hpp")

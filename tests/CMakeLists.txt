@@ -129,7 +129,7 @@ function(synod_test)
   if(NOT TARGET ${target})
     add_executable(${target})
     target_link_libraries(${target} PRIVATE synod-test-main ${library})
-    if(target MATCHES "-(base|deprecated|replicas)$") # they depend on what is not included
+    if(target MATCHES "-(base|replicas)$") # they depend on what is not included
       set_target_properties(${target} PROPERTIES SYNOD_OWN_CODE ON)
     endif()
     synod_precompile_catch(${target})

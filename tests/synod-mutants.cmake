@@ -196,7 +196,7 @@ synod_mutants(NAME check MUTANTS
   lin_writes_only_look)
 synod_mutants(NAME machine MUTANTS
   invalid_keys_reach_the_log layouts_lack_the_schema skips_undecodable_commands
-  older_nodes_get_stamps sessions_have_no_owner
+  sessions_have_no_owner
   initial_state_is_ignored era_keeps_sessions era_repeats_indexes upgrade_keeps_first_entries
   client_forgets_attempts client_leaves_late_copies
   frozen_deadlines_change frozen_tables_change frozen_values_change kv_refuses_ended_keys

@@ -56,7 +56,7 @@ set_target_properties(synod-node-sim synod-shard-sim PROPERTIES EXCLUDE_FROM_ALL
 add_test(NAME sim.search COMMAND synod-sim --seeds 100)
 # A search fails if its seeds do not exercise every fault. Fewer would not.
 add_test(NAME sim.nodes COMMAND synod-node-sim --seeds $<IF:$<BOOL:${is_sanitized}>,200,1000>)
-add_test(NAME sim.shards COMMAND synod-shard-sim --seeds $<IF:$<BOOL:${is_sanitized}>,200,500>)
+add_test(NAME sim.shards COMMAND synod-shard-sim --seeds $<IF:$<BOOL:${is_sanitized}>,240,500>)
 add_test(NAME sim.recoveries COMMAND synod-shard-sim --recoveries --seeds $<IF:$<BOOL:${is_sanitized}>,60,500>)
 set_tests_properties(sim.search sim.nodes sim.shards sim.recoveries PROPERTIES TIMEOUT 1800 COST 30 LABELS exhaustive)
 file(GLOB histories CONFIGURE_DEPENDS "${CMAKE_CURRENT_SOURCE_DIR}/cluster/histories/*.txt")

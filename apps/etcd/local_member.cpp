@@ -32,7 +32,7 @@ local_member::local_member(synod_daemon::node_process& process, etcd_options con
   tuning.program = "synod-etcd";
   raise_limits(tuning);
   tuning.answer_timeout = synod::service_tuning{}.answer_timeout;  // leaves time for retries
-  tuning.sessions.max_sessions = 128;
+  tuning.sessions.pool_size = 128;
   tuning.broadcasts_commits = true;  // responses and watch events wait for the local apply
   tuning.more_metrics = std::move(more_metrics);
   service_ = std::make_unique<running_service>(process, tuning);

@@ -33,7 +33,7 @@ struct batch_limits {
   /// Allows batches in several entries, long responses and far expiry dates, and selects portable
   /// math and script costs that follow the instructions. Only old log entries lack it. Encoded as
   /// the highest bit of the kind.
-  bool is_protocol_9 = false;
+  bool is_protocol_9 = true;
   /// 0: a response must fit a message between nodes, and the batch has neither `id` nor `parts`.
   std::uint32_t response_mib = 0;
 };

@@ -42,7 +42,6 @@ clients::clients(asio::io_context& loop, client_limits const& limits, event_log&
       users_(who),
       access_(std::move(access)),
       sweeper_(loop) {
-  limits_.batch.is_protocol_9 = true;
   limits_.batch.response_mib = limits_.response_mib;
 }
 

@@ -152,10 +152,6 @@ void connection::issue() {
     }
     if (writing_) r.due = now + all_.limits().request_timeout;
     if (in_log && r.what.how == delivery::question) r.what.how = delivery::exactly_once;
-    if (r.what.how == delivery::exactly_once && r.what.replies_value &&
-        all_.behind()->state().protocol() < synod::long_responses_version) {
-      r.what.how = delivery::at_most_once;
-    }
     r.stands = request::state::under_way;
     ++(in_log ? told_ : asked_);
     in_log_ += bytes;
@@ -210,15 +206,13 @@ void connection::on_reply(std::uint64_t number, synod::call_status status,
     transaction.on_watched(arguments::integer_in(line.substr(1, line.size() - 3)).value_or(0));
   }
   held_ -= r.what.command.size();
-  bool const is_rewritten = fall_back_to_full_scan(r.what, answer);
   bool const is_too_long = is_too_long_read(r.what, answer);
   if (is_too_long) make_long_read(r.what, all_.limits().batch, r.protocol);
   held_ += r.what.command.size();
   if (r.what.replies_value) expected_ = std::max(answer.size() + 64, expected_ - expected_ / 8);
   // An answer that finds no room is thrown away: it is asked for again, and so are those behind it.
-  if (is_too_long ||
-      (r.what.how == synod::delivery::question &&
-       (is_rewritten || which >= issued_ || (which != 0 && room() < answer.size())))) {
+  if (is_too_long || (r.what.how == synod::delivery::question &&
+                      (which >= issued_ || (which != 0 && room() < answer.size())))) {
     r.stands = request::state::queued;
     issued_ = std::min(issued_, which);
     return;

@@ -153,7 +153,7 @@ class translator {
     }
   }
   bool is_far(std::string_view count, std::int64_t unit) const {
-    return limits_.is_protocol_9 && exceeds_nanoseconds(count, unit);
+    return exceeds_nanoseconds(count, unit);
   }
   // In nanoseconds; refused where it is no number, or does not fit.
   std::optional<std::int64_t> lifetime_in(std::string_view count, std::int64_t unit) {
@@ -449,9 +449,7 @@ void render_change(machine::session_status status, reply_writer& reply) {
   if (status == machine::session_status::ok) return reply.simple("OK");
   if (status == machine::session_status::stale)
     return reply.error("TRYAGAIN the membership has just changed: not executed");
-  reply.error(
-      "ERR not all nodes are known to support this: upgrade them, or send SYNOD NODES with a list "
-      "without roles");
+  reply.error("ERR the cluster has rejected this list of nodes: not executed");
 }
 
 void render_session_error(machine::session_status status, reply_writer& reply) {
@@ -541,14 +539,6 @@ bool forbid_storing(translation& asked) {
   if (!batch || batch->limits.quota_bytes == 0) return false;
   batch->limits.quota_bytes = 0;
   asked.command = encode_batch(*batch);
-  return true;
-}
-
-bool fall_back_to_full_scan(translation& asked, std::span<std::byte const> answer) {
-  if (asked.form != reply_form::page) return false;
-  auto const response = synod::decode<machine::kv_response>(answer);
-  if (!response || response->status != machine::kv_status::bad_command) return false;
-  make_full_scan(asked);
   return true;
 }
 

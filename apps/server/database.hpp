@@ -105,10 +105,6 @@ constexpr std::int64_t far_ttl_code(std::int64_t milliseconds) noexcept {
 /// that it is accepted, and fails if it stores a value. Returns false if that does not apply.
 bool forbid_storing(translation& asked);
 
-/// A node that predates paging rejects a SCAN query. If `answer` says so, rewrites `asked` to list
-/// all keys in one last page, and returns true.
-bool fall_back_to_full_scan(translation& asked, std::span<std::byte const> answer);
-
 /// Replies what the machine answered to it.
 void render(translation const& asked, std::span<std::byte const> answer, reply_writer& reply);
 

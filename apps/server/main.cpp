@@ -81,7 +81,7 @@ synod::service_tuning tuning_of(node_process& process) {
   tuning.program = "synod-server";
   tuning.limits = {};  // small ones: clients open sessions, too
   tuning.sessions = {
-      .window = tuning.limits.max_outstanding, .max_sessions = 64, .waits_for_session = false};
+      .window = tuning.limits.max_outstanding, .pool_size = 64, .waits_for_session = false};
   tuning.max_call_bytes = longest_command;
   return tuning;
 }

@@ -14,7 +14,7 @@
 namespace synod_server {
 
 /// Applies `kv` commands and batches. Until the first batch, its responses, snapshots and
-/// fingerprints are those of a plain `kv`, which older nodes run.
+/// fingerprints are those of a plain `kv`.
 class redis_machine {
   using kv = synod::machine::kv;
   using bytes_view = std::span<std::byte const>;

@@ -101,25 +101,13 @@ void peek(session& in, queue_arguments const& given) {
   first.note_rest();
 }
 
-/// Nodes before 0.3.0 list dead letters without their failures.
-std::vector<co::dead_letter_info> dead_letters_from(session& in, queue_arguments const& given,
-                                                    std::uint64_t offset) {
-  auto const described =
-      in.cluster().call(co::queue_calls::describe_dead_letters{given.topic, given.group, offset});
-  if (described.status() != synod::call_status::not_understood)
-    return need(described, given.subject()).items;
-  std::vector<co::dead_letter_info> all;
-  for (co::message const& one :
-       need(co::queue{in.cluster()}.dead_letters(given.topic, given.group, offset - 1),
-            given.subject()))
-    all.push_back({one});
-  return all;
-}
-
 void list_dead_letters(session& in, queue_arguments const& given) {
   first_items<co::dead_letter_info> first;
   for (std::uint64_t from = std::max<std::uint64_t>(given.from, 1); !first.next;) {
-    auto const page = dead_letters_from(in, given, from);
+    auto const page = need(in.cluster().call(co::queue_calls::describe_dead_letters{
+                               given.topic, given.group, from}),
+                           given.subject())
+                          .items;
     if (page.empty()) break;
     for (co::dead_letter_info const& one : page) {
       if (!first.take(one, one.message.offset, given.limit)) break;

@@ -92,11 +92,7 @@ void configure(session& in, topic_arguments const& given) {
   if (is_new) changed({});  // so that wrong options create no topic
   topic_options before{is_new ? default_settings(in, given) : need(found, given.subject()).settings,
                        {}};
-  if (!is_new) {
-    auto const backoff = topics.backoff(given.topic);
-    bool const is_older = backoff.status() == call_status::not_understood;
-    before.backoff = is_older ? co::retry_backoff{{}} : need(backoff, given.subject());
-  }
+  if (!is_new) before.backoff = need(topics.backoff(given.topic), given.subject());
   topic_options const next = changed(before);
   if (!is_new && found->messages != 0 && synod::detail::shortens(before.settings, next.settings)) {
     in.confirm("This can drop messages of " + given.subject() + " (" +

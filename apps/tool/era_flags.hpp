@@ -18,18 +18,11 @@ inline void add_era_flags(CLI::App& line, synod::era_options& chosen,
               "--era-floor", chosen.floor,
               "issue only numbers above this; default: the clock, in microseconds since 1970")
           ->check(CLI::Range(std::uint64_t{1}, synod::machine::detail::max_era_floor));
-  CLI::Option* const none = line.add_flag_callback(
-                                    "--no-era", [&chosen] { chosen.is_enabled = false; },
-                                    "recover for a release before 0.2.0; numbers are issued again")
-                                ->excludes(floor);
-  if (command == nullptr) return;
-  floor->needs(command);
-  none->needs(command);
+  if (command != nullptr) floor->needs(command);
 }
 
 inline std::string era_report(synod::era_options const& chosen) {
   std::string const numbers = "Revisions, fencing tokens, offsets and session IDs ";
-  if (!chosen.is_enabled) return numbers + "may be issued again. Restart all clients.";
   std::string const floor =
       chosen.floor == 0
           ? "the clock, in microseconds"

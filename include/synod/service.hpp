@@ -36,10 +36,6 @@
 
 #if !defined(SYNOD_SEPARATE_COMPILATION)
 #include "synod/adapters/asio/service_host.hpp"
-#else  // released programs get these from this header
-#include "synod/adapters/files/posix_files.hpp"
-#include "synod/hash/detail/private_xxhash.hpp"
-#include "synod/store/snapshot_stream.hpp"
 #endif
 
 namespace synod::inline SYNOD_ABI {

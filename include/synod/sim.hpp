@@ -3,9 +3,9 @@
 #pragma once
 
 #include "synod/sim/last_lines.hpp"
-#include "synod/sim/log_model.hpp"
 #include "synod/sim/quiet_model.hpp"
 #include "synod/sim/raft_model.hpp"
+#include "synod/sim/replica_model.hpp"
 #include "synod/sim/shrink.hpp"
 #include "synod/sim/simulate.hpp"
 #include "synod/sim/simulation.hpp"

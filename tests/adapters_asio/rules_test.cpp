@@ -2,11 +2,11 @@
 // The rules that need no socket: who is let in, addresses, pauses, reports.
 #include <vector>
 
-#include "synod/adapters/asio/peer_address.hpp"
-#include "synod/adapters/asio/peer_hello.hpp"
-#include "synod/adapters/asio/peer_options.hpp"
-#include "synod/adapters/asio/redial_pause.hpp"
-#include "synod/adapters/asio/report_once.hpp"
+#include "synod/node/redial_pause.hpp"
+#include "synod/node/report_once.hpp"
+#include "synod/wire/peer_address.hpp"
+#include "synod/wire/peer_hello.hpp"
+#include "synod/wire/peer_options.hpp"
 #include "tests/adapters_asio/peers.hpp"
 #include "tests/support/catch.hpp"
 

@@ -126,7 +126,7 @@ std::uint64_t driver::apply(synod::context const& in, step const& next) {
 
 std::string group_fault(synod::detail::queue_topic const& topic,
                         synod::detail::queue_extras const& extras,
-                        synod::detail::queue_group const& group) {
+                        synod::detail::queue_group const& group, std::uint64_t skipped) {
   std::map<std::string, int> active;
   for (auto const& [offset, record] : topic.records) {
     int const is_active = group.backlog.ready.contains(offset) + group.holds.contains(offset);
@@ -143,7 +143,7 @@ std::string group_fault(synod::detail::queue_topic const& topic,
   if (group.backlog.ready.size() + group.holds.size() + group.backlog.by_key.size() -
           active.size() + group.dead.size() + extras.due_at.size() + group.acknowledged +
           group.dropped + group.missed !=
-      topic.produced)
+      topic.produced - skipped)
     return "a message is unaccounted for";
   if (!group.waiters.empty() && !group.backlog.ready.empty()) return "a waiter was not served";
   for (auto const& each : group.holds) {
@@ -207,7 +207,9 @@ std::string fault(driver const& state) {
     auto const details = newer != nullptr ? *newer : synod::detail::queue_details{};
     if (auto wrong = retention_fault(topic, extras, details); !wrong.empty()) return wrong;
     for (auto const& [group_name, group] : topic.groups) {
-      if (auto wrong = group_fault(topic, extras, group); !wrong.empty()) return wrong;
+      if (auto wrong = group_fault(topic, extras, group, machine.offset_gaps.skipped_in(name));
+          !wrong.empty())
+        return wrong;
       if (group_name == "h" && group.missed != 0) return "a receive has created a late group";
       for (auto const& each : group.waiters) expected[each.second] = 0;
       for (auto const& each : group.holds) {

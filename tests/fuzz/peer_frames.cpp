@@ -7,12 +7,12 @@
 #include <cstdlib>
 #include <span>
 
-#include "synod/adapters/asio/peer_address.hpp"
-#include "synod/adapters/asio/peer_frames.hpp"
-#include "synod/adapters/asio/peer_hello.hpp"
 #include "synod/raft/description.hpp"
 #include "synod/reflect/equality.hpp"
 #include "synod/replica/detail/commit_notices.hpp"
+#include "synod/wire/peer_address.hpp"
+#include "synod/wire/peer_frames.hpp"
+#include "synod/wire/peer_hello.hpp"
 
 namespace {
 

@@ -8,8 +8,8 @@
 #include <span>
 #include <vector>
 
-#include "synod/adapters/rocksdb/detail/format_1.hpp"
 #include "synod/adapters/rocksdb/detail/record_type_check.hpp"
+#include "synod/adapters/rocksdb/detail/replay/format_1.hpp"
 
 namespace {
 

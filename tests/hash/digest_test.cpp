@@ -3,8 +3,8 @@
 #include <cstdint>
 #include <string>
 
+#include "synod/hash/detail/private_xxhash.hpp"
 #include "synod/hash/xxh3.hpp"
-#include "synod/hash/xxh3_digest.hpp"
 #include "tests/support/catch.hpp"
 
 TEST_CASE("the hash of an input in parts is that of the whole, at every length") {

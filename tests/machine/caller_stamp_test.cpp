@@ -63,18 +63,13 @@ TEST_CASE("the stored forms of a stamp and of a session's owner") {
   CHECK(are(saved, "\x81\0\0\0\0\0\0\0\0\1\0\0\0\7\0\0\0\0\0\0\0\1\0\0\0\0\0\0\0"sv));
 }
 
-TEST_CASE("a stamp is left out while some node cannot read it", "[older_nodes_get_stamps]") {
+TEST_CASE("an adapted command keeps its stamp") {
   auto const unchanged = [](std::span<std::byte const>) { return bytes{}; };
   auto const doubled = [](std::span<std::byte const>) { return add(2); };
   bytes const stamped = framed(request({1}, 1, 1, add(1)), 7);
-  auto const adapted = [&](auto const& adapt, bool keeps_stamps) {
-    bytes const all = synod::detail::adapted_entries({stamped, 1}, adapt, keeps_stamps);
-    return all.empty() ? all : bytes{all.begin() + synod::entry_header_bytes, all.end()};
-  };
-  CHECK(adapted(unchanged, true).empty());
-  CHECK(adapted(unchanged, false) == request({1}, 1, 1, add(1)));
-  CHECK(adapted(doubled, false) == request({1}, 1, 1, add(2)));
-  CHECK(adapted(doubled, true) == from(7, request({1}, 1, 1, add(2))));
+  CHECK(synod::detail::adapted_entries({stamped, 1}, unchanged).empty());
+  CHECK(synod::detail::adapted_entries({stamped, 1}, doubled) ==
+        framed(request({1}, 1, 1, add(2)), 7));
 }
 
 }  // namespace caller_stamp_test

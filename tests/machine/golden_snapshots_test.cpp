@@ -11,6 +11,7 @@
 #include "synod/machine/typed_machine.hpp"
 #include "synod/node/detail/call_adapter.hpp"
 #include "synod/replica/snapshots.hpp"
+#include "tests/machine/earlier_entries.hpp"
 #include "tests/machine/session_script.hpp"
 #include "tests/machine/two_programs.hpp"
 #include "tests/support/catch.hpp"
@@ -154,10 +155,9 @@ auto typed_under(std::uint32_t protocol) {
   using typed = typed_machine<upgrade::first_program>;
   replica_of<typed> node;
   bytes version = typed::announcement({1}, {{1}});
-  if (protocol < schema_version) version = synod::detail::without_schemas(version);
+  if (protocol < schema_version) version = synod::test::without_schemas(version);
   node.tell(command(machine::session_direct{version}));
-  bytes call(64);
-  call.resize(typed::encode_call(upgrade::add{7}, call).value());
+  bytes const call = synod::test::trimmed_call<upgrade::first_program>(upgrade::add{7});
   return filled(node, protocol, call);
 }
 

@@ -142,12 +142,11 @@ TEST_CASE("a program that lacks a changed limit halts") {
   CHECK(one.machine.halted().code == synod::errc::unknown);
 }
 
-TEST_CASE("an older member can read snapshots until the cluster is upgraded") {
+TEST_CASE("an earlier log has limits only from its settings entry on") {
   bool const arrives_late = GENERATE(false, true);
   node one = bootstrapped(with_keys(2), with_keys(2), !arrives_late);
   if (arrives_late) one.tell(protocol(8));
-  state const older = state::make({.known_protocol = 8}).value();
-  CHECK(older.restored(saved(one)));
+  CHECK(with_keys(3).machine.restored(saved(one))->inner().limits().max_keys == 3);
   CHECK(one.tell(limit("kv.max_keys", 1)) == session_status::bad_command);
 
   one.tell(protocol(9));
@@ -157,7 +156,32 @@ TEST_CASE("an older member can read snapshots until the cluster is upgraded") {
     one.tell(settings);
   }
   CHECK(state{}.restored(saved(one))->inner().limits().max_keys == 5);
-  CHECK_FALSE(older.restored(saved(one)));
+  CHECK_FALSE(state::make({.known_protocol = 8}));
+}
+
+struct rules_probe {
+  using calls = synod::calls<count_step>;
+  bool had_todays_rules = false;
+  void apply(count_step) { had_todays_rules = synod::detail::has_history_rules; }
+};
+
+TEST_CASE("sessions follow today's rules, unless they replay a log that has not said so") {
+  using typed = synod::typed_machine<rules_probe>;
+  bytes call(typed::whole_call_size(count_step{}));
+  REQUIRE(typed::encode_whole_call(count_step{}, call));
+  test::replica_of<typed> one;
+  auto const has_todays_rules = [&] {
+    one.tell(test::command(machine::session_direct{call}));
+    return one.machine.inner().value().had_todays_rules;
+  };
+  CHECK(has_todays_rules());
+  machine::sessions<typed>::history_access::replay_stored_log(one.machine);
+  bytes snapshot;
+  one.machine.save(snapshot);
+  one.machine = one.machine.restored(snapshot).value();
+  CHECK_FALSE(has_todays_rules());
+  one.tell(protocol(9));
+  CHECK(has_todays_rules());
 }
 
 TEST_CASE("entries that precede the recorded limits must be compacted",

@@ -6,6 +6,7 @@
 #include <random>
 #include <vector>
 
+#include "synod/machine/sessions.hpp"
 #include "synod/machine/state_machine.hpp"
 
 namespace synod::test {
@@ -39,6 +40,20 @@ std::size_t differences(M const& one, M const& other) {
   return count;
 }
 
+template <class M>
+std::size_t size_without_room(M const&, bytes const& answer) {
+  return answer.size();
+}
+/// `sessions` leaves out a response that it cannot keep.
+template <class Inner>
+std::size_t size_without_room(machine::sessions<Inner> const& outer, bytes const& answer) {
+  auto const read = machine::read_response(answer).value();
+  std::size_t const head = answer.size() - read.response.size();
+  if (read.status == machine::session_status::reply_too_large) return head;
+  if (read.sequence != 0 || read.response.empty()) return answer.size();
+  return head + size_without_room(outer.inner(), {read.response.begin(), read.response.end()});
+}
+
 /// Two machines of equal state, and one that gets no room for its answers, are told the same log.
 template <class M>
 std::size_t same_log_same_machine(M one, M other, std::vector<bytes> const& log,
@@ -48,7 +63,7 @@ std::size_t same_log_same_machine(M one, M other, std::vector<bytes> const& log,
   for (auto const& entry : log) {
     auto const answer = answer_of(one, ++index, entry);
     count += answer_of(other, index, entry) != answer;
-    count += silent.apply({index}, entry, {}) != answer.size();
+    count += silent.apply({index}, entry, {}) != size_without_room(one, answer);
     count += differences(one, other) + differences(one, silent);
   }
   return count;

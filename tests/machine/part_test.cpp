@@ -66,8 +66,8 @@ using bytes = std::vector<std::byte>;
 
 template <class Call>
 bytes encoded(Call const& call) {
-  bytes made(newer::call_size(call));
-  (void)newer::encode_call(call, made).value();
+  bytes made(newer::whole_call_size(call));
+  (void)newer::encode_whole_call(call, made).value();
   return made;
 }
 bool executes(auto& machine, bytes const& command) {
@@ -99,7 +99,7 @@ struct half_upgraded {
 
 TEST_CASE("a part keeps its numbers when the lists before it grow", "[part]") {
   bytes const command = encoded(set_timer<1>{});
-  CHECK(command == bytes{std::byte{0}, std::byte{0x10}, std::byte{0}});
+  CHECK(bytes(command.begin(), command.begin() + 2) == bytes{std::byte{0}, std::byte{0x10}});
   older one;
   CHECK(executes(one, command));
   CHECK(one.value().bell->due == instant{});

@@ -11,6 +11,7 @@
 #include "synod/node/detail/call_adapter.hpp"
 #include "synod/service/any_typed_machine.hpp"
 #include "synod/service/detail/rejected_commands.hpp"
+#include "tests/machine/earlier_entries.hpp"
 #include "tests/support/catch.hpp"
 
 // NOLINTBEGIN(bugprone-chained-comparison): Catch2's assertions expand to one
@@ -54,10 +55,9 @@ using newer = echo<new_pay>;
 
 template <class Machine, class Call>
 bytes encoded(Call const& call, bool is_whole = true) {
-  using typed = synod::typed_machine<Machine>;
+  if (!is_whole) return synod::test::trimmed_call<Machine>(call);
   bytes all(64);
-  all.resize(
-      (is_whole ? typed::encode_whole_call(call, all) : typed::encode_call(call, all)).value());
+  all.resize(synod::typed_machine<Machine>::encode_whole_call(call, all).value());
   return all;
 }
 template <class Machine>
@@ -79,9 +79,8 @@ struct test_node {
   /// What the node would log.
   bytes admit(bytes const& call) const {
     detail::call_catalog const calls{state.inner().types()};
-    bool const has_schema = static_cast<bool>(detail::schema_of(state.inner().agreed().in_force));
     bytes const adapted =
-        detail::call_adapter<detail::any_typed_machine>{calls, state.inner(), has_schema}(call);
+        detail::call_adapter<detail::any_typed_machine>{calls, state.inner()}(call);
     return adapted.empty() ? call : adapted;
   }
   bytes apply(bytes const& call) {
@@ -113,14 +112,12 @@ TEST_CASE("calls and responses keep a value that equals a default") {
 
 TEST_CASE("a node logs the members that a caller has left out") {
   bool const is_whole = GENERATE(false, true);
-  bool const has_schema = GENERATE(false, true);
-  test_node node{
-      newer{}, has_schema ? announcement<newer>() : detail::without_schemas(announcement<newer>())};
+  test_node node{newer{}, announcement<newer>()};
   default_fee = 5;
   bytes const logged = node.admit(encoded<older>(old_pay{}, is_whole));
   bytes const response = node.apply(logged);
   CHECK(synod::read_reply<older, old_pay>(response).value().fee == 5);
-  if (!is_whole) CHECK(detail::decode_open<old_pay>(std::span{response}.subspan(1)));  // as 0.2.0
+  if (!is_whole) CHECK(detail::decode_open<old_pay>(std::span{response}.subspan(1)));
   default_fee = 7;
   CHECK(synod::read_reply<newer, new_pay>(node.apply(logged)).value().tip == 5);
 }
@@ -129,7 +126,7 @@ TEST_CASE("a call that outgrows the limit when it is completed is rejected") {
   test_node node{newer{}, announcement<newer>()};
   bytes const call = encoded<older>(old_pay{});
   detail::call_catalog const calls{node.state.inner().types()};
-  detail::call_adapter<detail::any_typed_machine> const adapt{calls, node.state.inner(), true,
+  detail::call_adapter<detail::any_typed_machine> const adapt{calls, node.state.inner(),
                                                               call.size()};
   CHECK(node.status_of(adapt(call)) == call_status::not_understood);
 }
@@ -148,12 +145,14 @@ TEST_CASE("a new member or enumerator waits for all nodes") {
   CHECK(node.status_of(tip) == call_status::done);
 }
 
-TEST_CASE("a replica rejects a whole command while a peer of 0.2.0 would") {
-  test_node node{older{}, detail::without_schemas(announcement<older>())};
-  for (bytes const& call : {encoded<older>(old_pay{}), encoded<older>(5)}) {
-    CHECK(node.status_of(call) == call_status::not_understood);
-    CHECK(node.status_of(node.admit(call)) == call_status::done);
-  }
+TEST_CASE("a replica rejects a whole command until a schema is in force") {
+  test_node node{older{}, synod::test::without_schemas(announcement<older>())};
+  CHECK(node.status_of(encoded<older>(old_pay{})) == call_status::not_understood);
+  CHECK(node.status_of(encoded<older>(5)) == call_status::not_understood);
+  CHECK(node.status_of(encoded<older>(old_pay{}, false)) == call_status::done);
+  CHECK(node.status_of(encoded<older>(5, false)) == call_status::done);
+  node.apply(announcement<older>());
+  CHECK(node.status_of(encoded<older>(old_pay{})) == call_status::done);
 }
 
 TEST_CASE("garbage stops no replica, and all respond alike", "[invalid_keys_reach_the_log]") {

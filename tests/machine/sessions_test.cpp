@@ -401,10 +401,8 @@ TEST_CASE("the fingerprint covers the sessions and their replies (X6)",
   }
 }
 
-TEST_CASE("a response that cannot be kept comes with the first answer, once all nodes do that",
-          "[machine][sessions]") {
-  for (std::uint32_t const protocol :
-       {synod::long_responses_version - 1, synod::long_responses_version}) {
+TEST_CASE("a response that cannot be kept comes with the first answer", "[machine][sessions]") {
+  for (std::uint32_t const protocol : {0U, synod::protocol_version}) {
     auto machine = sessions<talker>::make({.max_reply_bytes = 8}).value();
     bytes room(100);
     std::uint64_t index = 0;
@@ -419,8 +417,7 @@ TEST_CASE("a response that cannot be kept comes with the first answer, once all 
     auto const first = says(call);
     CHECK(first.status == status::reply_too_large);
     CHECK(first.sequence == 1);
-    CHECK(bytes(first.response.begin(), first.response.end()) ==
-          bytes(protocol < synod::long_responses_version ? 0 : 9, std::byte{0x55}));
+    CHECK(bytes(first.response.begin(), first.response.end()) == bytes(9, std::byte{0x55}));
     without_room.apply({index}, call, {});
     CHECK(without_room == machine);
     CHECK(says(call).response.empty());

@@ -66,7 +66,7 @@ static_assert(call_of<deposit, accounts> && !call_of<int, accounts>);
 template <class Call>
 auto tell(typed& machine, Call const& call) {
   std::array<std::byte, 128> command, out;
-  auto const size = typed::encode_call(call, command).value();
+  auto const size = typed::encode_whole_call(call, command).value();
   auto const written = question_of<Call, accounts>
                            ? machine.query(std::span{command}.first(size), out)
                            : machine.apply({{7}, {8}, {9}}, std::span{command}.first(size), out);
@@ -88,13 +88,13 @@ TEST_CASE("a struct with typed calls is a machine") {
 
 TEST_CASE("the first two bytes of a command are its place in the list") {
   std::array<std::byte, 64> out;
-  auto const size = typed::encode_call(clear{}, out).value();
-  CHECK(size == 3);  // and how many members follow
+  auto const size = typed::encode_whole_call(clear{}, out).value();
+  CHECK(size == 5);  // and how many members follow
   CHECK(out[0] == std::byte{2});
   CHECK(out[1] == std::byte{0});
   std::size_t const volatile four = 4;  // g++ 12 warns of what is checked where it knows the number
   std::vector<std::byte> small(four);
-  CHECK(typed::encode_call(deposit{"ann", 1}, small).error().place == 18);
+  CHECK(typed::encode_whole_call(deposit{"ann", 1}, small).error().place == 20);
 }
 
 TEST_CASE("what is saved is restored, and equal") {
@@ -116,7 +116,7 @@ TEST_CASE("bytes that are no call change nothing, and are answered") {
   (void)tell(machine, deposit{"ann", 5});
   auto const before = machine;
   std::array<std::byte, 64> command, out;
-  auto const size = typed::encode_call(deposit{"ann", 5}, command).value();
+  auto const size = typed::encode_whole_call(deposit{"ann", 5}, command).value();
   for (std::size_t n = 0; n < size; ++n) {  // cut short
     CHECK(machine.apply(log_index{1}, std::span{command}.first(n), out) == 1);
     CHECK(out[0] == std::byte{0});
@@ -139,7 +139,7 @@ TEST_CASE("under sessions a machine hears when, and by whom, it is asked") {
   decide(1, machine::session_advance{instant{50}});
   decide(2, machine::session_open{seconds(60)});
   std::array<std::byte, 64> call;
-  auto const size = typed::encode_call(deposit{"ann", 1}, call).value();
+  auto const size = typed::encode_whole_call(deposit{"ann", 1}, call).value();
   decide(3, machine::session_request{{2}, 1, 1, std::span{call}.first(size)});
   CHECK(both.inner().value().query(last_context{}) == std::array<std::uint64_t, 3>{3, 50, 2});
 }

@@ -8,6 +8,7 @@
 #include "synod/machine/agreed_version.hpp"
 #include "synod/machine/sessions.hpp"
 #include "synod/machine/typed_machine.hpp"
+#include "tests/machine/earlier_entries.hpp"
 #include "tests/machine/two_programs.hpp"
 #include "tests/support/catch.hpp"
 
@@ -37,7 +38,7 @@ struct both {
   template <class Call>
   void tell(Call const& call) {
     std::vector<std::byte> bytes(64);
-    bytes.resize(newer::encode_call(call, bytes).value());
+    bytes.resize(newer::encode_whole_call(call, bytes).value());
     tell(bytes);
   }
   bool agree() const { return one.value().held == two.value().held; }
@@ -102,7 +103,7 @@ TEST_CASE("a machine to which no node has said anything does all it can", "[upgr
 TEST_CASE("new rules begin at one entry, wherever a node starts the new program (OP33)",
           "[upgrade][OP33][acts_by_own_version]") {
   std::vector<std::byte> one_more(64);
-  one_more.resize(older::encode_call(add{1}, one_more).value());
+  one_more.resize(older::encode_whole_call(add{1}, one_more).value());
   std::vector<std::vector<std::byte>> log;
   for (auto const announcement : {older::announcement, newer::announcement}) {
     for (node_id const each : three) log.insert(log.end(), {announcement(each, three), one_more});
@@ -213,8 +214,8 @@ struct changed_program {
 
 template <class Machine, class Call>
 std::vector<std::byte> bytes_of(Call const& call) {
-  std::vector<std::byte> bytes(typed_machine<Machine>::call_size(call));
-  CHECK(typed_machine<Machine>::encode_call(call, bytes).value() == bytes.size());
+  std::vector<std::byte> bytes(typed_machine<Machine>::whole_call_size(call));
+  CHECK(typed_machine<Machine>::encode_whole_call(call, bytes).value() == bytes.size());
   return bytes;
 }
 template <class Machine>
@@ -230,7 +231,8 @@ TEST_CASE("a command may get members at its end, which decide nothing until all 
           "[upgrade][OP32][members_before_all_know]") {
   using before = typed_machine<receipt_program>;
   using after = typed_machine<program_with_fees>;
-  CHECK(bytes_of<program_with_fees>(longer_add{5}) == bytes_of<receipt_program>(add{5}));
+  CHECK(synod::test::trimmed_call<program_with_fees>(longer_add{5}) ==
+        synod::test::trimmed_call<receipt_program>(add{5}));
 
   // An old log, read by the newer program.
   after later;

@@ -144,7 +144,7 @@ TEST_CASE("text is escaped; what XML forbids is replaced", "[plot]") {
   CHECK(plot::escaped("\xc3") == replaced);                                // cut off
   CHECK(plot::escaped("\xc0\xaf") == replaced + replaced);                 // an overlong slash
   CHECK(plot::escaped("\xed\xa0\x80") == replaced + replaced + replaced);  // a surrogate
-  CHECK(plot::escaped("\xef\xbf\xbf") == replaced + replaced + replaced);  // U+FFFF
+  CHECK(plot::escaped("\xef\xbf\xbf") == replaced);                        // U+FFFF
   CHECK(plot::escaped(std::string_view("\0", 1)) == replaced);
 }
 

@@ -17,12 +17,12 @@
 #include <thread>
 #include <vector>
 
-#include "synod/adapters/asio/peer_address.hpp"
 #include "synod/machine/kv_commands.hpp"
 #include "synod/machine/session_commands.hpp"
 #include "synod/machine/session_nodes.hpp"
 #include "synod/service/memory_disk.hpp"
 #include "synod/tls.hpp"
+#include "synod/wire/peer_address.hpp"
 #include "tests/support/catch.hpp"
 #include "tests/support/eventually.hpp"
 #include "tests/tls/authority.hpp"
@@ -1119,16 +1119,9 @@ TEST_CASE("clients: a request that is given up ends its session, not the service
   CHECK(in.behind.waiting[1].what[0] == std::byte(machine::session_verb::open));
 }
 
-TEST_CASE("clients: what replies a value is a request once all nodes answer long ones",
-          "[server]") {
+TEST_CASE("clients: what replies a value is a request", "[server]") {
   world_with_a_session in;
   client me{in};
-  me.send("GETSET a 1\r\n");
-  CHECK(in.behind.waiting.at(0).what[0] == std::byte(machine::session_verb::direct));
-  in.answer_ok();
-  CHECK(me.receive() == "$-1\r\n");
-
-  in.behind.agree_on(synod::long_responses_version);
   me.send("GETSET a 2\r\nGET a\r\n");
   CHECK(in.sent().sequence == 1);
   in.lose_leader();
@@ -1158,23 +1151,12 @@ TEST_CASE("clients: a pipeline longer than the window has one deadline", "[serve
   CHECK(in.behind.taken == limits.max_outstanding + 1);
 }
 
-TEST_CASE("clients: SCAN stays out of the log and falls back for an older leader", "[server]") {
+TEST_CASE("clients: SCAN stays out of the log", "[server]") {
   world in;
   client me{in};
   me.send("SET a 1\r\nSCAN 7 MATCH a*\r\n");
   REQUIRE(in.behind.waiting.size() == 1);
   in.answer_ok();
   CHECK_FALSE(in.behind.waiting.at(0).in_log);
-
-  byte_list response(64);
-  response.resize(machine::kv{}.query({}, response));  // bad_command
-  synod::answer rejection;
-  rejection.what = synod::outcome::response;
-  rejection.response = response;
-  in.behind.answer(rejection);
-  in.behind.turn();
-  in.turn();
-  CHECK(in.behind.waiting.at(0).what[0] == std::byte(machine::kv_verb::find));
-  in.answer_ok(1, std::string_view{"\1\0\0\0\1\1\0\0\0a", 10});
-  CHECK(me.receive() == "+OK\r\n*2\r\n$1\r\n0\r\n*1\r\n$1\r\na\r\n");
+  CHECK(in.behind.waiting.at(0).what[0] == std::byte(machine::kv_verb::scan));
 }

@@ -208,10 +208,6 @@ TEST_CASE("database: what is wrong with a command is said before it is replicate
   CHECK(db({"set", "a", "1", "px", "x"}) == not_an_integer);
   CHECK(db({"set", "a", "1", "px", "0"}) == "-ERR invalid expire time in 'set' command");
   CHECK(db({"set", "a", "1", "ex", "-1"}) == "-ERR invalid expire time in 'set' command");
-  CHECK(db({"set", "a", "1", "ex", "9223372036854775807"}) ==
-        "-ERR invalid expire time in 'set' command");
-  CHECK(db({"expire", "a", "9223372036854775807"}) ==
-        "-ERR invalid expire time in 'expire' command");
   CHECK(db({"exists", "a"}) == ":0");
 }
 

@@ -125,6 +125,7 @@ TEST_CASE("redis machine: slow instructions cost more, except in the entries of 
                "local t, k = {}, 2^52 + 2^31 for i = 1, 1000 do t[k + i * (2^32 - 1)] = 1 end "
                "for i = 1, 9000 do local _ = t[k] end return 1");
   replica db;
+  db.limits.is_protocol_9 = false;
   CHECK(db.eval(source) == ":1");
   db.limits.is_protocol_9 = true;
   CHECK(db.eval(source) == std::string{"-"} + out_of_steps);
@@ -133,7 +134,6 @@ TEST_CASE("redis machine: slow instructions cost more, except in the entries of 
 
 TEST_CASE("redis machine: a long string costs steps only where it is used", "[server]") {
   replica db;
-  db.limits.is_protocol_9 = true;
   std::string const strings = "local s, t = ('1'):rep(1e5), ('1'):rep(1e5) .. '2' local n = 0 ";
   CHECK(db.eval(strings + "for i = 1, 20000 do n = n + #s end return 1") == ":1");
   for (char const* const use : {"n = s < t", "n = s + 0", "n = tonumber(s)", "n = s .. i"}) {
@@ -157,7 +157,6 @@ TEST_CASE("redis machine: a search shrinks an emptied table, and can still be un
 
 TEST_CASE("redis machine: a seed counts modulo 2^32, as in Redis", "[server]") {
   replica db;
-  db.limits.is_protocol_9 = true;
   auto const draw = [&](std::string const& seed) {
     return db.eval("math.randomseed(" + seed + ") return math.random(1e9)");
   };
@@ -168,7 +167,6 @@ TEST_CASE("redis machine: a seed counts modulo 2^32, as in Redis", "[server]") {
 
 TEST_CASE("redis machine: a transaction in parts survives a snapshot", "[server]") {
   replica db;
-  db.limits.is_protocol_9 = true;
   db.limits.response_mib = 1;
   byte_list list;
   append_command(list, command_words{"incr", "n"});

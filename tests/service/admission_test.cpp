@@ -9,6 +9,7 @@
 #include "synod/machine/session_nodes.hpp"
 #include "synod/machine/sessions.hpp"
 #include "synod/node/detail/plain/command_admission.hpp"
+#include "synod/node/service_tuning.hpp"
 #include "synod/service/memory_disk.hpp"
 #include "synod/wire/peer_address.hpp"
 #include "tests/service/scripted_group.hpp"
@@ -64,7 +65,7 @@ struct idle_driver final : node::node_driver {
 struct admission_rig {
   void propose(synod::ticket id, synod::payload entries) {
     auto const respond = [&](synod::answer const& what) { client.on_answer(id, what); };
-    synod::payload const admitted = admission.admit_remote(id, entries, is_legacy, respond);
+    synod::payload const admitted = admission.admit_remote(id, entries, respond);
     std::uint32_t offset = 0;
     for (synod::payload_reader each{admitted}; executes && !each.done(); ++offset) {
       auto const response = execute(each.next());
@@ -117,7 +118,6 @@ struct admission_rig {
   std::array<std::byte, 128> buffer{};
   bool executes = true;
   bool responds = true;
-  bool is_legacy = false;
 };
 
 TEST_CASE_METHOD(admission_rig, "admission: a rejected retry is never reported as not done",
@@ -134,14 +134,6 @@ TEST_CASE_METHOD(admission_rig, "admission: a rejected retry is never reported a
   CHECK(wait() == (was_executed ? call_status::done : call_status::unknown));
   submit();
   CHECK(wait() == call_status::disk_full);
-}
-
-TEST_CASE_METHOD(admission_rig, "admission: an older client times out as not done") {
-  is_legacy = true;
-  member.disk->free = 0;
-  submit();
-  CHECK(wait() == call_status::timed_out);
-  CHECK(member.state.inner().size() == 0);
 }
 
 TEST_CASE_METHOD(admission_rig, "admission: commands in flight count against the disk") {
@@ -181,18 +173,21 @@ TEST_CASE_METHOD(admission_rig, "admission: no snapshot is requested that cannot
   CHECK_FALSE(space.has_room_for_snapshot(member));
 }
 
-TEST_CASE_METHOD(admission_rig, "admission: the session table grows only with protocol 8") {
-  member.state = kv_sessions::make({.max_sessions = 1, .raised_max_sessions = 2}).value();
+TEST_CASE_METHOD(admission_rig,
+                 "admission: entries before protocol 8 open at most 4,096 sessions") {
+  member.state = kv_sessions::make(synod::service_tuning{}.limits).value();
+  kv_sessions::history_access::replay_as_service(member.state);
   synod::machine::session_open const open{synod::seconds(60)};
-  CHECK(tell(open) == session_status::ok);
+  for (int each = 0; each < 4096; ++each) tell(open);
   tell(synod::machine::session_protocol{7});
-  CHECK(tell(open) == session_status::too_many_sessions);
-  tell(synod::machine::session_protocol{8});
-  CHECK(tell(open) == session_status::ok);
   CHECK(tell(open) == session_status::too_many_sessions);
   std::vector<std::byte> saved;
   member.state.save(saved);
-  CHECK(member.state.restored(saved).value().open_sessions() == 2);
+  member.state = member.state.restored(saved).value();
+  CHECK(tell(open) == session_status::too_many_sessions);
+  tell(synod::machine::session_protocol{8});
+  CHECK(tell(open) == session_status::ok);
+  CHECK(member.state.open_sessions() == 4097);
 }
 
 }  // namespace admission_test

@@ -97,7 +97,7 @@ TEST_CASE("members: only the assigned disk counts, and only in configurations th
   members.merge("3 9 3 9 299 12 3");  // of an earlier term
   CHECK(log.note("members") == "4 7 3 6 300 10 4");
   auto const counts = [&](std::uint64_t from_disk, log_position at, raft::message_type type) {
-    members.connected({{}, {3}, {}, from_disk, 0, {}}, true);
+    members.connected({{}, {3}, {}, from_disk, 0, {}});
     raft::message sent;
     sent.type = type;
     return members.accepts({3}, sent, core_view{{at, group_with(true)}});

@@ -375,7 +375,7 @@ TEST_CASE("the calls of an order take effect in it, whatever the network does",
     INFO("seed " << seed);
     splitmix64 random{seed};
     caller program{
-        outstanding_calls{seconds(3), milliseconds(10), {.window = 4, .max_sessions = 6}}, {}, {}};
+        outstanding_calls{seconds(3), milliseconds(10), {.window = 4, .pool_size = 6}}, {}, {}};
     bad_network log{program.calls, seed};
     log.keeps_prefixes = true;
     struct call {

@@ -25,7 +25,7 @@ using bytes = std::vector<std::byte>;
 /// A machine that cannot be saved, and the `sessions` around it.
 struct number {
   std::uint64_t value = 1;
-  std::uint32_t version = state_check_version;
+  std::uint32_t version = synod::oldest_protocol_version;
   std::optional<instant> deadline;
 
   std::uint64_t fingerprint() const noexcept { return value; }
@@ -81,7 +81,7 @@ struct cluster final : node_driver {
     static node_id node_of(node_id member) { return member; }
     static std::optional<node_id> leader() { return node_id{1}; }
     bool leads() const { return settings.self == node_id{1}; }
-    bool knows_state_check() const { return state.version >= state_check_version; }
+    bool knows_state_check() const { return state.version >= synod::oldest_protocol_version; }
     bool is_up(node_id peer) const override { return all.nodes.contains(peer.value); }
     bool has_peers() const { return all.nodes.size() > 1; }
     std::vector<node_id> peers() const {
@@ -242,9 +242,10 @@ TEST_CASE("state check: only changes and restarts cause markers", "[replay_hashe
 
 TEST_CASE("state check: it waits for its protocol version, and survives full queues") {
   cluster three(3);
-  for (auto const& each : three.nodes) each.second->state.version = state_check_version - 1;
+  for (auto const& each : three.nodes)
+    each.second->state.version = synod::oldest_protocol_version - 1;
   CHECK(three.run(10) == 0);
-  for (auto const& each : three.nodes) each.second->state.version = state_check_version;
+  for (auto const& each : three.nodes) each.second->state.version = synod::oldest_protocol_version;
   three.delivers = false;
   three.run(3);
   three[1].checker.receive(three[1], {2}, bytes(3), three.time);

@@ -9,7 +9,9 @@
 #include <memory>
 #include <string>
 
-#include "synod/adapters/asio/large_machine.hpp"
+#include "synod/adapters/asio/detail/thread_background.hpp"
+#include "synod/adapters/asio/snapshot_saver.hpp"
+#include "synod/node/detail/large_snapshots.hpp"
 #include "synod/service.hpp"
 #include "synod/store/snapshot_stream.hpp"
 #include "tests/service_tcp/three_nodes.hpp"
@@ -144,7 +146,8 @@ TEST_CASE("a frozen view is read no faster than the disk takes it",
           "[service][OP27][saves_faster_than_the_disk]") {
   boost::asio::io_context loop;
   slow_node node;
-  adapters::large_machine<many_zeros> large{loop, {}};
+  adapters::detail::large_snapshots<many_zeros, adapters::detail::thread_background> large{loop,
+                                                                                           {}};
   REQUIRE(large.begin_snapshot(node, node));
   loop.run();
   REQUIRE(node.unwritten == 16);

@@ -6,9 +6,11 @@
 #include <optional>
 #include <vector>
 
-#include "synod/adapters/asio/large_machine.hpp"
+#include "synod/adapters/asio/detail/thread_background.hpp"
+#include "synod/adapters/asio/snapshot_saver.hpp"
 #include "synod/machine/cow_map.hpp"
 #include "synod/machine/sessions.hpp"
+#include "synod/node/detail/large_snapshots.hpp"
 #include "synod/raft.hpp"
 #include "synod/replica.hpp"
 #include "synod/service/any_typed_machine.hpp"
@@ -45,7 +47,7 @@ struct snapshot_rig {
   memory_log log;
   nowhere clients;
   std::optional<node_type> node;
-  adapters::large_machine<erased> large;
+  adapters::detail::large_snapshots<erased, adapters::detail::thread_background> large;
 
   /// A snapshot is due after one command.
   template <class Table>
@@ -66,7 +68,8 @@ struct snapshot_rig {
   }
   void grow(std::uint64_t count) {
     std::array<std::byte, 32> call{};
-    auto const size = typed_machine<frozen_table>::encode_call(add_entries{count}, call).value();
+    auto const size =
+        typed_machine<frozen_table>::encode_whole_call(add_entries{count}, call).value();
     std::array<std::byte, 64> entry{};
     auto const framed = encode(std::span<std::byte const>{call.data(), size}, entry).value();
     node->propose(payload{{entry.data(), framed}, 1}, {});
@@ -81,7 +84,7 @@ struct snapshot_rig {
     node->poll({});
   }
 
-  // The log, as `large_machine` uses it.
+  // The log, as `large_snapshots` uses it.
   static std::size_t unwritten_snapshot_parts() { return 0; }
   std::optional<std::span<std::byte const>> read_snapshot(snapshot_chunk const& chunk) const {
     return log.read_snapshot(chunk);

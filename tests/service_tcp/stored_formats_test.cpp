@@ -7,7 +7,9 @@
 
 #include "synod/adapters/files/data_log.hpp"
 #include "synod/service.hpp"
+#include "synod/service/detail/forced_entries.hpp"
 #include "tests/compatibility/fixtures/inventory.hpp"
+#include "tests/machine/earlier_entries.hpp"
 #include "tests/support/eventually.hpp"
 #include "tests/support/free_port.hpp"
 #include "tests/support/stored_fixture.hpp"
@@ -58,5 +60,45 @@ TEST_CASE("a typed service that has agreed on no protocol continues, and gets it
     if (count == 3)
       CHECK(synod::test::eventually([&] { return nodes.back().metrics().cluster_id != 0; }));
   }
+}
+
+TEST_CASE("on a log without a schema, commands wait until every member has started") {
+  using ::fixture::delivery;
+  using typed = synod::typed_machine<::fixture::inventory>;
+  synod::test::stored_fixture const here("1a226ec5-service");  // for its directory
+  synod::membership three;
+  std::string peers;
+  for (std::uint64_t const id : {1U, 2U, 3U}) {
+    three.add_voter({id});
+    peers += (id == 1 ? "" : ",") + std::to_string(id) +
+             "=127.0.0.1:" + std::to_string(synod::test::free_port());
+  }
+  auto const announcement = synod::test::without_schemas(typed::announcement({1}, {{1}, {2}, {3}}));
+  std::list<synod::service<::fixture::inventory>> nodes;
+  auto const start = [&](std::uint64_t id) {
+    std::string const data = here / ("node-" + std::to_string(id));
+    {
+      std::string why;
+      auto log = synod::adapters::open_data(data, {"synod", {id}, id, {}}, why);
+      REQUIRE(log.bootstrap(three));
+      auto const held = log.wide().recover().value();
+      synod::detail::forced_entries entries{
+          log, held, synod::raft::core<synod::raft_on_any_log>::next_ballot(held.hard)};
+      entries.add_command(synod::machine::session_direct{announcement});
+      REQUIRE(log.sync().code == synod::errc::ok);
+    }
+    nodes.emplace_back(synod::service_options{.id = id,
+                                              .peers = peers,
+                                              .data = data,
+                                              .call_timeout = synod::test::hang_guard(),
+                                              .events = {}});
+  };
+  start(1);
+  start(2);
+  CHECK(nodes.front().call(::fixture::deliveries_of{"bolt"}).value().empty());
+  CHECK(nodes.front().within(synod::milliseconds(500)).call(delivery{"bolt", 1, {}}).status() ==
+        synod::call_status::timed_out);
+  start(3);
+  CHECK(nodes.front().call(delivery{"bolt", 2, {}}).value() == 2);
 }
 // NOLINTEND(bugprone-chained-comparison)

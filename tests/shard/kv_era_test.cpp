@@ -249,8 +249,8 @@ TEST_CASE_METHOD(dispenser_rig, "sharded restore: rejects a clock earlier than t
   CHECK(synod::backup(service, file).era_bound > future);
   start_empty();
   CHECK(restore_error().find("the clock is earlier") != std::string::npos);
-  REQUIRE(restore_error({.is_enabled = false}).empty());
-  CHECK(connect().call("a", take_number{}).value().number == future + 1);
+  REQUIRE(restore_error({.floor = future + 1000}).empty());
+  CHECK(connect().call("a", take_number{}).value().number == future + 1001);
 }
 
 TEST_CASE_METHOD(store_rig, "sharded restore: a client that outlives it is told") {

@@ -107,7 +107,7 @@ class plain_node final : public plain_process, hosting::group_observer, hosting:
   }
   void serve() override { group.serve(now()); }
   void propose_in(flow_id flow, ticket id, payload entries) noexcept override {
-    group.propose_for_client(id, entries, false, flow);
+    group.propose_for_client(id, entries, flow);
   }
   void query_in(flow_id flow, ticket id, std::span<std::byte const> bytes) noexcept override {
     group.member().query(id, bytes, flow);

@@ -2,6 +2,7 @@
 // The operations of sharded<M>, their limits, and the stored formats of a shard.
 #include "synod/machine/lease_table.hpp"
 #include "synod/service/leased.hpp"
+#include "tests/machine/earlier_entries.hpp"
 #include "tests/shard/txn_support.hpp"
 
 namespace txn_test {
@@ -148,9 +149,7 @@ TEST_CASE("txn: a shard rejects malformed, misrouted and overtaken requests") {
   auto const status = [&](sh::data_request const& request) {
     return call_status{apply(sh::request_bytes(request)).status};
   };
-  sh::byte_string call(64);  // as every release reads it
-  call.resize(
-      synod::typed_machine<banking::sharded_accounts>::encode_call(credit{"a", 1}, call).value());
+  sh::byte_string const call = synod::test::trimmed_call<banking::sharded_accounts>(credit{"a", 1});
   sh::transaction_step step{{1, 2},
                             shard_count,
                             sh::step_kind::prepare,

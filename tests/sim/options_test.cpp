@@ -93,7 +93,7 @@ TEST_CASE("the node simulation draws every option of a plain service", "[sim]") 
     SYNOD_NOTE_MEMBERS(tuning, drawn.tuning, limits, sessions, max_call_bytes, max_waiting_bytes,
                        heartbeat, answer_timeout, keep_entries, about, reports, more_metrics,
                        catch_up_bytes, broadcasts_commits, program, platform, synod_access)
-    SYNOD_NOTE_MEMBERS(tuning, drawn.tuning.sessions, window, max_sessions, waits_for_session, seed)
+    SYNOD_NOTE_MEMBERS(tuning, drawn.tuning.sessions, window, pool_size, waits_for_session, seed)
   }
   reasons fixed = common_reasons();
   fixed.insert({{"replaces", by_operator},

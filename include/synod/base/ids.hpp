@@ -76,6 +76,4 @@ struct write_id {
   }
 };
 
-using io_id [[deprecated("use write_id")]] = write_id;
-
 }  // namespace synod::inline SYNOD_ABI

@@ -16,8 +16,6 @@ inline constexpr std::uint32_t oldest_protocol_version = 10;
 /// Since which lists of nodes are amended (`session_amend_nodes`), and name learners and
 /// priorities.
 inline constexpr std::uint32_t amended_nodes_version = 6;
-/// Since which the first answer to a request has a response that its session cannot keep.
-inline constexpr std::uint32_t long_responses_version = 7;
 /// The first version with cluster IDs and the history checks of the handshake.
 inline constexpr std::uint32_t cluster_id_version = 8;
 /// The first version with limits in snapshots, `set_limit` and eras.

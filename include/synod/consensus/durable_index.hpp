@@ -71,10 +71,6 @@ class durable_index {
 
   friend constexpr bool operator==(durable_index const&, durable_index const&) = default;
 
-  [[deprecated("use advance_to")]] constexpr bool reached(durable const& upto, life of) noexcept {
-    return advance_to(upto, of);
-  }
-
  private:
   struct mark {
     std::uint64_t sequence = 0;

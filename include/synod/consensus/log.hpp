@@ -180,44 +180,4 @@ constexpr error group_too_large(std::size_t members) noexcept {
 
 }  // namespace detail
 
-[[deprecated("use max_group_size")]] inline constexpr std::size_t max_voters = max_group_size;
-
-/// A list of voters that converts to a `membership`.
-struct [[deprecated("use membership")]] members {
-  fixed_vector<node_id, max_group_size> voters;
-
-  /// The index of `node` in `voters`, or `voters.size()` if it is absent.
-  constexpr std::size_t slot_of(node_id node) const noexcept {
-    std::size_t slot = 0;
-    while (slot < voters.size() && voters[slot] != node) ++slot;
-    return slot;
-  }
-  constexpr bool contains(node_id node) const noexcept { return slot_of(node) < voters.size(); }
-  /// The index of the first duplicate, or `voters.size()` if there is none.
-  constexpr std::size_t first_repeated() const noexcept {
-    std::size_t slot = 0;
-    while (slot < voters.size() && slot_of(voters[slot]) == slot) ++slot;
-    return slot;
-  }
-  constexpr bool is_valid() const noexcept {
-    return !voters.empty() && first_repeated() == voters.size();
-  }
-
-  /// Sorts the voters by id. Duplicates are kept, so that `bootstrap` reports them as an error.
-  constexpr operator membership() const noexcept {
-    membership group;
-    for (node_id const voter : voters) {
-      std::size_t i = group.members.size();
-      group.members.push_back({});
-      for (; i > 0 && group.members[i - 1].node > voter; --i) {
-        group.members[i] = group.members[i - 1];
-      }
-      group.members[i] = {.node = voter, .incoming = true};
-    }
-    return group;
-  }
-
-  constexpr bool operator==(members const&) const = default;
-};
-
 }  // namespace synod::inline SYNOD_ABI

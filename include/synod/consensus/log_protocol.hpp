@@ -127,11 +127,6 @@ template <class Host>
 concept has_appended = requires(Host& host, ticket id, log_position first) {
   { host.appended(id, first) } noexcept;
 };
-/// `accepted` is the deprecated name of `appended`.
-template <class Host>
-concept has_accepted = requires(Host& host, ticket id, log_position first) {
-  { host.accepted(id, first) } noexcept;
-};
 
 template <class Host>
 concept vetoes_campaigns = requires(Host& host) {
@@ -146,15 +141,6 @@ inline constexpr host_hook::id wrong_optional_host_hook =
     first_wrong(SYNOD_MISTYPED(host_hook, Host, may_campaign, vetoes_campaigns<Host>),
                 SYNOD_MISTYPED(host_hook, Host, may_commit, vetoes_commits<Host>));
 
-template <class Host>
-constexpr void notify_appended(Host& host, ticket id, log_position first) noexcept {
-  if constexpr (!has_appended<Host> && has_accepted<Host>) {
-    host.accepted(id, first);
-  } else {
-    host.appended(id, first);
-  }
-}
-
 }  // namespace detail
 
 /// What a log core needs of its host besides the effects: the storage to read from, and where to
@@ -164,7 +150,7 @@ template <class Host, class Core>
 concept log_host = effect_sink<Host, Core> &&
                    requires(Host& host, ticket t, refusal y, std::optional<node_id> leader) {
                      { host.storage() } noexcept -> std::same_as<typename Core::storage const&>;
-                     requires detail::has_appended<Host> || detail::has_accepted<Host>;
+                     requires detail::has_appended<Host>;
                      { host.refused(t, y, leader) } noexcept;
                    } && detail::wrong_optional_host_hook<Host> == detail::host_hook::none;
 
@@ -252,7 +238,6 @@ struct host_archetype<Core> {
   void stopped(error) noexcept;
   typename Core::storage const& storage() noexcept;
   void appended(ticket, log_position) noexcept;
-  [[deprecated("use appended")]] void accepted(ticket, log_position) noexcept;
   void refused(ticket, refusal, std::optional<node_id>) noexcept;
   void read_ready(ticket, log_index) noexcept;
   void read_failed(ticket, refusal, std::optional<node_id>) noexcept;

@@ -110,17 +110,6 @@ struct progress {
   }
 
   friend constexpr bool operator==(progress const&, progress const&) = default;
-
-  [[deprecated("use rejected")]] constexpr bool refused(log_index probed, log_index hint) noexcept {
-    return rejected(probed, hint);
-  }
-  [[deprecated("use become_snapshot")]] constexpr void has_of_snapshot(
-      std::uint64_t offset) noexcept {
-    become_snapshot(offset);
-  }
-  [[deprecated("use become_probe")]] constexpr void needs_no_snapshot(log_index upto) noexcept {
-    become_probe(upto);
-  }
 };
 
 }  // namespace synod::inline SYNOD_ABI

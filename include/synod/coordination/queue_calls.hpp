@@ -117,7 +117,7 @@ struct backoff_changes {
   synod::detail::change<std::chrono::milliseconds> max = std::nullopt;
 };
 
-/// How a delivery failed. `unknown`: a release before 0.3.0 made the dead letter, or
+/// How a delivery failed. `unknown`: the dead letter is from queue state 1, or
 /// `max_deliveries` was lowered while the message waited.
 enum class failure_cause : std::uint8_t { unknown, given_up, nacked, timed_out, consumer_lost };
 constexpr failure_cause last_value(failure_cause) { return failure_cause::consumer_lost; }

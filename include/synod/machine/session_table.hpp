@@ -22,15 +22,9 @@ struct session_limits {
   std::uint32_t max_outstanding = 16;    ///< requests of a session whose responses are kept
   std::uint32_t max_reply_bytes = 1024;  ///< of one response of the machine inside
   duration max_timeout = seconds(600);
-  /// The highest `protocol_version` that the machine follows. With a lower one than this program's
-  /// it stands for an older program; only this limit may differ between nodes.
+  /// The highest `protocol_version` that the machine follows. With `oldest_protocol_version` it
+  /// stands for the previous release; only this limit may differ between nodes.
   std::uint32_t known_protocol = protocol_version;
-  /// If higher, replaces `max_sessions` once protocol 8 is in force.
-  std::uint32_t raised_max_sessions = 0;
-
-  constexpr std::uint32_t max_sessions_at(std::uint32_t protocol) const noexcept {
-    return protocol >= 8 && raised_max_sessions > max_sessions ? raised_max_sessions : max_sessions;
-  }
 
   friend constexpr bool operator==(session_limits const&, session_limits const&) = default;
 };

@@ -27,8 +27,8 @@ namespace synod::inline SYNOD_ABI::machine {
 /// gets the stored response, byte for byte, whatever that was; one before first_outstanding is
 /// `stale`; one that is further ahead than responses are kept is refused; one of a session that is
 /// not open is `no_session`, and the session does not come back. None of these is executed.
-/// A response that is too long to be stored is `reply_too_large`; since `long_responses_version`
-/// the first answer has it all the same, where there is room.
+/// A response that is too long to be stored is `reply_too_large`; the first
+/// answer has it all the same, where there is room.
 ///
 /// Who has no session sends `session_direct`: executed as often as it arrives, and answered with
 /// the whole response of `Inner`, however large. Questions (`query`) are those of `Inner`, in its
@@ -66,6 +66,9 @@ class sessions {
         limits.max_timeout == duration{}) {
       return error{errc::bad_option, "sessions: limits must be positive"};
     }
+    if (limits.known_protocol < oldest_protocol_version)
+      return error{errc::bad_option, "sessions: `known_protocol` is too old",
+                   oldest_protocol_version};
     if (std::uint64_t{limits.max_outstanding} * limits.max_reply_bytes >> 32 != 0) {
       return error{errc::bad_option, "sessions: 2^32 bytes or more of responses for one session"};
     }
@@ -146,7 +149,9 @@ class sessions {
     sessions whole{limits_, std::move(*inner)};
     whole.limits_ = read->settings.sessions;
     whole.history_ = read->history;
+    if (!read->history.has_limits) whole.history_.first_max_sessions = history_.first_max_sessions;
     whole.progress_.is_unused = false;
+    whole.progress_.replays = progress_.replays;
     whole.progress_.commands = progress_.commands;
     history_access::store_members(whole);
     whole.progress_.has_new_limits =
@@ -301,7 +306,7 @@ class sessions {
     if (command.timeout == duration{} || command.timeout > limits_.max_timeout) {
       return answered(session_status::bad_timeout);
     }
-    if (open_.size() >= limits_.max_sessions_at(protocol_))
+    if (open_.size() >= history_access::max_sessions_now(*this))
       return answered(session_status::too_many_sessions);
     session const* const last = open_.last();
     SYNOD_EXPECTS(last == nullptr || last->id() < index,
@@ -373,13 +378,12 @@ class sessions {
     auto const version = decode<std::uint32_t>(body);
     if (!version) return answered(session_status::bad_command);
     if (SYNOD_MUTANT(protocol_falls, *version > protocol_, true)) protocol_ = *version;
-    // An initial member has arrived late, with a program that reads only the earlier snapshots.
+    // In an earlier log, an initial member arrived late and could not read a snapshot with limits.
     if (protocol_ != 0 && protocol_ < history_version) history_.has_limits = false;
     history_access::store_members(*this);
     return answered(session_status::ok);
   }
-  // A `session_nodes` or a `session_amend_nodes`. Until all nodes know the second, this one does
-  // with it what older programs do.
+  // A `session_nodes` or a `session_amend_nodes`. Logs before protocol 6 rejected the second.
   session_response take_nodes(std::span<std::byte const> body, bool amends) noexcept {
     bool const is_known = SYNOD_MUTANT(amends_before_all_know, protocol_, limits_.known_protocol) >=
                           amended_nodes_version;
@@ -431,9 +435,7 @@ class sessions {
   std::span<std::byte const> execute(log_index index, session_request const& request,
                                      stored_reply& reply, std::span<std::byte> out) noexcept {
     std::size_t const most = limits_.max_reply_bytes;
-    bool const has_more =
-        (has_buffer || history_.has_limits || protocol_ >= long_responses_version) &&
-        out.size() > response_head + most;
+    bool const has_more = out.size() > response_head + most;
     if constexpr (has_buffer) SYNOD_EXPECTS(has_more, "sessions: the response buffer is too small");
     if (!has_more) scratch_.bytes.resize(most);  // the log may have changed the limit
     auto const room = has_more ? out.subspan(response_head) : std::span{scratch_.bytes};
@@ -457,7 +459,7 @@ class sessions {
   // In the words of the machine inside, and at the index of the command that says so.
   void tell_inner([[maybe_unused]] log_index index) noexcept {
     if constexpr (requires { inner_.expire(now_, index); }) {
-      synod::detail::has_history_rules = history_access::is_in_force(*this);
+      synod::detail::has_history_rules = history_access::follows_todays_rules(*this);
       inner_.expire(now_, index);
       synod::detail::has_history_rules = false;
     } else if constexpr (expires<Inner>) {

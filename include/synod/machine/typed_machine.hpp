@@ -107,30 +107,10 @@ class typed_machine {
 
   /// The bytes of a call.
   template <call_of<Machine> Call>
-  static std::size_t call_size(Call const& call) noexcept {
-    return sizeof(detail::call_number) + detail::open_size(call);
-  }
-  /// Writes a call as bytes, without the last members that have their default values: whoever
-  /// applies it supplies its own. Prefer `encode_whole_call`. Error: `too_large`, place: the bytes
-  /// needed.
-  template <call_of<Machine> Call>
-  static result<std::size_t> encode_call(Call const& call, std::span<std::byte> out) noexcept {
-    static_assert(detail::expect_call<Machine, Call>());
-    std::size_t const size = call_size(call);
-    if (size > detail::max_length || size > out.size()) {
-      return error{errc::too_large, "call: the buffer is too small", size};
-    }
-    detail::byte_writer to{out.data()};
-    to.put(number_of<Call>());
-    detail::put_open(to, call);
-    return size;
-  }
-  template <call_of<Machine> Call>
   static std::size_t whole_call_size(Call const& call) noexcept {
     return sizeof(detail::call_number) + detail::whole_size(call);
   }
-  /// As `encode_call`, but the call and its response have all their members. Releases before 0.3.0
-  /// cannot read it.
+  /// Writes a call as bytes. Error: `too_large`, place: the bytes needed.
   template <call_of<Machine> Call>
   static result<std::size_t> encode_whole_call(Call const& call,
                                                std::span<std::byte> out) noexcept {

@@ -116,13 +116,6 @@ class loopback {
     }
   }
 
-  [[deprecated("use take_forwarded")]] std::optional<forwarded_arrival> take_errand(
-      node_id node) noexcept
-    requires Forwards
-  {
-    return take_forwarded(node);
-  }
-
  private:
   struct envelope {
     node_id from;
@@ -169,8 +162,6 @@ class loopback {
 
   std::vector<inbox> inboxes_;
 };
-
-using errand_arrival [[deprecated("use forwarded_arrival")]] = forwarded_arrival;
 
 }  // namespace synod::inline SYNOD_ABI
 

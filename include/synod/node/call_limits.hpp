@@ -25,10 +25,6 @@ struct call_limits {
 namespace detail {
 /// A session expires after this much replicated time without a command.
 inline constexpr duration call_session_timeout = seconds(60);
-/// The first protocol version with space reports and with rejections that name a limit.
-inline constexpr std::uint32_t limits_version = 8;
-/// The first protocol version with follower reads and with queries held until they are cancelled.
-inline constexpr std::uint32_t held_queries_version = 8;
 }  // namespace detail
 
 }  // namespace synod::inline SYNOD_ABI::adapters

@@ -79,7 +79,7 @@ template <int = 0>  // so that only their callers compile this and the next ones
   return std::nullopt;
 }
 
-/// Calls `use` with the command that makes these the nodes: the older one wherever that will do.
+/// Calls `use` with the command that makes these the nodes. Only one of them has roles.
 void with_nodes_command(node_list const& nodes, auto&& use) {
   std::string const text = text_of_peers(nodes);
   auto const list = std::as_bytes(std::span{text});

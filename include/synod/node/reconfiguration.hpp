@@ -19,7 +19,6 @@
 #include "synod/base/mutant.hpp"
 #include "synod/base/protocol_version.hpp"
 #include "synod/machine/session_nodes.hpp"
-#include "synod/node/detail/adopt_founders.hpp"
 #include "synod/node/detail/plain/member_table.hpp"
 #include "synod/node/node_list.hpp"
 #include "synod/node/node_notes.hpp"
@@ -51,7 +50,6 @@ class reconfiguration {
         log_(log),
         reports_(reports),
         last_members_(members().who),
-        knows_founders_(log.note(founders_note).has_value()),
         asks_to_join_(SYNOD_MUTANT(the_removed_ask_to_join, last_members_.members.empty(), true)) {}
 
   /// Who the group is to have, and where: as the log says, or else as this node was told.
@@ -71,9 +69,6 @@ class reconfiguration {
     table_ = table;
     read_wanted();
     if (compares_peers_) compare_peers();
-    // A leader before protocol 8 names the initial members only in its hello.
-    if (!knows_founders_ && leader() && !members().who.members.empty())
-      knows_founders_ = detail::adopt_founders(log_, transport_, transport_.founders_of(*leader()));
     watch_newcomers(now);
     if (leader()) asks_to_join_ = false;
     if (replica_.core().leadership().leads) {
@@ -112,7 +107,6 @@ class reconfiguration {
       requires(Replica& node) { node.machine().inner().known_versions(); };
 
   auto const& members() const noexcept { return replica_.core().members(); }
-  /// Programs before protocol 9 hold 7 members.
   std::size_t capacity() const noexcept {
     if (table_ == nullptr) return max_group_size;
     return std::min(member_capacity_of<typename Replica::core_type>, log_.max_members());
@@ -294,15 +288,12 @@ class reconfiguration {
     group_member const* const member = members().who.find(options_.self);
     for (peer_location const& each : nodes()) {
       if (asks_to_join_) {
-        std::uint32_t const version = transport_.protocol_of(each.node);
-        if (version != 0 && version < amended_nodes_version) handle_join_reply(not_upgraded);
         ask_to_join(each.node, has_versions);
       } else if (member != nullptr && member->learner) {
         send(each.node, forwarded_type::check_member, 0);
       }
     }
   }
-  /// An older program overlooks `versions_first`, and takes this node in at once.
   void ask_to_join(node_id whom, bool versions_first) {
     forwarded_request what;
     what.type = forwarded_type::join;
@@ -372,8 +363,6 @@ class reconfiguration {
       return "it was removed. Give it another ID, or add its ID to the list of nodes again";
     if (authenticates() && find_node(options_.nodes, comes.node) == nullptr)
       return to_text(refused_for(hello_refusal::not_added, comes.node.value, 0));
-    if (table_ == nullptr && replica_.machine().protocol() < amended_nodes_version)
-      return std::string(not_upgraded);
     if (comes.at.host == "0.0.0.0" || comes.at.host == "::")
       return "its address must be reachable from the other nodes";
     if (auto const* const old = members().who.find(replaces); old != nullptr && old->retiring) {
@@ -424,10 +413,6 @@ class reconfiguration {
     replica_.transfer_leadership(best, now);
   }
 
-  static constexpr std::string_view not_upgraded =
-      "not all nodes are known to support join requests. Upgrade them, or submit the whole new "
-      "list to one of them";
-
   reconfiguration_options options_;
   Replica& replica_;
   Transport& transport_;
@@ -442,7 +427,6 @@ class reconfiguration {
   node_list absent_;  // newcomers that are not connected
   std::optional<instant> warns_of_absent_;
   bool compares_peers_ = true;
-  bool knows_founders_;
   bool asks_to_join_;
   instant asks_next_;
   std::string refused_for_;  // why it cannot join, as it was last reported

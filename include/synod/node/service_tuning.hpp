@@ -25,7 +25,7 @@ struct service_tuning {
   static constexpr std::size_t overhead = outstanding_calls::proposal_overhead + 64;
 
   /// For a new cluster; afterwards the log has them, and `set_limit` changes them.
-  machine::session_limits limits = {.max_sessions = 4096,
+  machine::session_limits limits = {.max_sessions = machine::detail::largest_max_sessions,
                                     .max_outstanding = machine::session_client::max_window,
                                     .max_reply_bytes = std::uint32_t{1} << 20};
   session_use sessions = {};
@@ -38,8 +38,7 @@ struct service_tuning {
   adapters::reporter reports = {};           ///< instead of `events`, which knows no levels
   std::function<std::string()> more_metrics = {};  ///< lines at the end of `/metrics`
   std::uint64_t catch_up_bytes = 0;                ///< as of `replica_options`
-  /// See `replica_options`. Only for a cluster whose nodes all know protocol 8.
-  bool broadcasts_commits = false;
+  bool broadcasts_commits = false;                 ///< as of `replica_options`
   /// Recorded in backups, which `restore_backup` accepts only for the same program.
   std::string program = "service";
   /// For a machine whose results depend on the CPU or the C library: nodes that name different

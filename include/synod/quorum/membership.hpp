@@ -480,8 +480,6 @@ struct basic_membership {
 /// What logs, messages and cores carry by default: up to 7 nodes in 128 bytes.
 using membership = basic_membership<7>;
 
-using becomes [[deprecated("use role_change")]] = role_change;
-
 }  // namespace synod::inline SYNOD_ABI
 
 #undef SYNOD_KEEP_MEMBERSHIP

@@ -235,7 +235,7 @@ class core {
     step_context<Config, Host> node{s_, host, now};
     log_position const first{next(s_.log.last_index()), s_.term};
     node.append({first, {s_.log.last_index().value + proposal.count}, entry_kind::payload});
-    synod::detail::notify_appended(host, proposal.id, first);
+    host.appended(proposal.id, first);
     replicate_to_all(node);
   }
 
@@ -256,7 +256,7 @@ class core {
     if (reason) return host.refused(asked.id, *reason, whom_to_ask(*reason));
     step_context<Config, Host> node{s_, host, now};
     configure(node, *next);
-    synod::detail::notify_appended(host, asked.id, s_.in_force.at);
+    host.appended(asked.id, s_.in_force.at);
     replicate_to_all(node);
   }
 

@@ -164,9 +164,6 @@ struct basic_own_messages {
 };
 using own_messages = basic_own_messages<max_group_size>;
 
-using fields [[deprecated("use message")]] = message;
-using verb [[deprecated("use message_type")]] = message_type;
-
 }  // namespace synod::inline SYNOD_ABI::raft
 
 #include "synod/base/detail/restore_macros.inc"

@@ -21,8 +21,6 @@ enum class outcome : std::uint8_t {
   /// applied, but the response is longer than max_response_bytes
   response_too_large,
   pending,  ///< the query timed out waiting for the machine to have an answer; retry it
-  lost [[deprecated("use superseded")]] = superseded,
-  too_large [[deprecated("use response_too_large")]] = response_too_large,
 };
 /// The highest valid value; decoding refuses any above it.
 constexpr outcome last_value(outcome) noexcept { return outcome::pending; }

@@ -192,14 +192,6 @@ class batcher {
     entries_ = 0;
   }
 
-  [[deprecated("use appended")]] void accepted(std::size_t proposals, log_index last,
-                                               instant now) noexcept {
-    appended(proposals, last, now);
-  }
-  [[deprecated("use may_bypass")]] bool passes(instant now) const noexcept {
-    return may_bypass(now);
-  }
-
  private:
   static constexpr duration least_wait = milliseconds(1);    // allows for clients under CPU load
   static constexpr duration client_time = microseconds(40);  // one answer plus the next request

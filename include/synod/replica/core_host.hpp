@@ -188,9 +188,6 @@ class core_host {
         static_assert(sizeof(detail::hook_report<detail::sink_hook::appended, Sink>) != 0);
       }
     }
-    [[deprecated("use appended")]] void accepted(ticket id, log_position first) noexcept {
-      appended(id, first);
-    }
     void refused(ticket, refusal reason, std::optional<node_id> leader) noexcept {
       if constexpr (detail::hears_refusals<Sink>) {
         sink.refused(reason, leader);

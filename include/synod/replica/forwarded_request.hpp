@@ -63,10 +63,8 @@ struct forwarded_request {
   synod::outcome outcome = synod::outcome::unknown;
   refusal reason = refusal::stopped;  ///< refusals only
   /// In a refusal: the node to retry at. A response has its `answer::index` here, and a client's
-  /// stale query its minimum index. Programs before protocol 9 ignore both.
+  /// stale query its minimum index.
   std::optional<node_id> leader;
-
-  using verb [[deprecated("use forwarded_type")]] = forwarded_type;
 };
 
 namespace detail {
@@ -121,10 +119,5 @@ bool send_forwarded(Transport& net, node_id to, forwarded_request const& what,
     return true;
   }
 }
-
-using errand [[deprecated("use forwarded_request")]] = forwarded_request;
-/// Deprecated: use `forwards_requests`.
-template <class T>
-concept carries_errands = forwards_requests<T>;
 
 }  // namespace synod::inline SYNOD_ABI

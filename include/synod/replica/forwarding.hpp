@@ -142,12 +142,6 @@ class forwarding {
     drop_done();
   }
 
-  [[deprecated("use add")]] forwarded_request open(forwarded_type type, ticket id, node_id to,
-                                                   std::uint32_t entries, std::size_t bytes,
-                                                   instant now) noexcept {
-    return add(type, id, to, entries, bytes, now);
-  }
-
  private:
   struct outstanding_request {
     ticket id;

@@ -8,7 +8,7 @@
 #include <span>
 
 #include "synod/base/abi.hpp"
-#include "synod/hash/xxh3_digest.hpp"
+#include "synod/hash/detail/private_xxhash.hpp"
 #include "synod/reflect/frame_bytes.hpp"
 #include "synod/replica/snapshots.hpp"
 

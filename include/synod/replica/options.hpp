@@ -71,8 +71,8 @@ struct replica_options {
   /// it without delay. All nodes, and the transport, must know `forwarded_type::commit_index`.
   bool broadcasts_commits = false;
   /// For a `machine::sessions`: the first leader logs the initial state and the limits, and every
-  /// replica adopts them. A log that began without them is compacted once. Services set this.
-  bool logs_initial_state = false;
+  /// replica adopts them. A log that began without them is compacted once.
+  bool logs_initial_state = true;
 
   /// For a `machine::sessions` at protocol 9: how long this node, as the leader, answers queries
   /// without asking a quorum. This relies on clock rates (docs/calls.md). 0: off. At most 10 s.

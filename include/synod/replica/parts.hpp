@@ -18,12 +18,6 @@ concept tells_leadership = requires(Core const& core) {
   { core.leadership() } noexcept -> std::same_as<leadership>;
 };
 
-/// Deprecated: use `tells_leadership`, which is what a replica needs for batching.
-template <class Core>
-concept tells_office = requires(Core const& core) {
-  { core.leads() } noexcept -> std::same_as<bool>;
-};
-
 namespace detail {
 
 template <class Core>

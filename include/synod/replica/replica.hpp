@@ -89,7 +89,6 @@ class replica {
   /// Whether `replica_options::follower_reads` has an effect.
   static constexpr bool supports_follower_reads =
       collects && answers_questions && forwards && detail::takes_commit_notices<Core>;
-  [[deprecated("use forwards")]] static constexpr bool hands_on = forwards;
 
   /// Recovers the store and starts a replica on it. `initial` is the machine in its initial state;
   /// it is restored from the store's snapshot, if any, and later committed entries are applied.
@@ -108,6 +107,7 @@ class replica {
     if (moves_time && max_uncommitted == 1) {
       return error{errc::bad_option, "max_uncommitted: 1 leaves no room beside a time entry"};
     }
+    if constexpr (logs_history) Machine::history_access::replay_stored_log(initial);
     result<typename Core::recovered> stored = store.recover();
     if (!stored) return stored.error();
     log_index resumed;  // of a machine on disk

@@ -68,11 +68,6 @@ class replicated_clock {
     return then > not_before_ ? then : not_before_;
   }
 
-  [[deprecated("use begin")]] void take_office(instant machine, instant now) noexcept {
-    begin(machine, now);
-  }
-  [[deprecated("use proposed")]] void stamped(instant to) noexcept { proposed(to); }
-
  private:
   instant base_;      // the replicated time at `since_`
   instant since_;     // a reading of the local clock
@@ -108,8 +103,6 @@ class time_entries {
     return {{bytes_.data(), size}, entries.entries + 1};
   }
   void appended() noexcept { clock.proposed(to_); }
-
-  [[deprecated("use appended")]] void accepted() noexcept { appended(); }
 
  private:
   instant to_;

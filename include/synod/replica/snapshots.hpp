@@ -170,17 +170,6 @@ class snapshot_watch {
     return {low};
   }
 
-  [[deprecated("use in_progress")]] bool pending() const noexcept { return in_progress(); }
-  [[deprecated("use ended")]] void durable() noexcept { ended(); }
-  [[deprecated("use began and add_bytes")]] void took(log_index at, std::uint64_t size) noexcept {
-    restored(at, size);
-    in_progress_ = true;
-  }
-  template <snapshot_store Log>
-  [[deprecated("use compaction_index")]] log_index forget_up_to(Log const& log) const noexcept {
-    return compaction_index(log);
-  }
-
  private:
   std::uint64_t entry_limit_;
   std::uint64_t byte_limit_;

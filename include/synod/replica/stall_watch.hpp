@@ -38,14 +38,6 @@ class stall_watch {
   /// Returns when to poll again, or nullopt if timers are not being deferred.
   constexpr std::optional<instant> timers_held_until() const noexcept { return until_; }
 
-  [[deprecated("use may_fire_timers")]] constexpr bool lets_pass(instant now) noexcept {
-    return may_fire_timers(now);
-  }
-  [[deprecated("use timers_held_until")]] constexpr std::optional<instant> reads_until()
-      const noexcept {
-    return timers_held_until();
-  }
-
  private:
   duration longest_;
   duration drain_time_;

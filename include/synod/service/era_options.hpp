@@ -21,8 +21,6 @@ struct era_options {
   /// Later tokens, revisions, offsets and session IDs exceed this. 0: the system clock, in
   /// microseconds since 1970.
   std::uint64_t floor = 0;
-  /// False only to recover for a release before 0.2.0: numbers are then issued again.
-  bool is_enabled = true;
 };
 
 namespace detail {
@@ -43,17 +41,13 @@ inline std::uint64_t unix_microseconds() noexcept {
   return count > 0 ? static_cast<std::uint64_t>(count) : 0;
 }
 
-/// The floor of the next era; 0 for none. `reached` is the time of the backup, or the highest
+/// The floor of the next era. `reached` is the time of the backup, or the highest
 /// number known to be issued. Errors: `bad_option`, with the violated bound as the place.
 inline result<std::uint64_t> choose_era_floor(era_options const& wanted, std::uint64_t reached) {
   constexpr std::uint64_t year_2020 = 1'577'836'800'000'000;
   auto const reject = [](char const* why, std::uint64_t bound) {
     return error{errc::bad_option, why, bound};
   };
-  if (!wanted.is_enabled) {
-    if (wanted.floor == 0) return std::uint64_t{0};
-    return reject("eras are disabled, so the era floor must not be", wanted.floor);
-  }
   std::uint64_t const floor = wanted.floor != 0 ? wanted.floor : unix_microseconds();
   if (floor == 0) return reject("the clock is out of range; its year must be from 1970 to", 2261);
   if (floor > machine::detail::max_era_floor)

@@ -50,7 +50,7 @@ inline error force_alone(any_log& log, basic_recovered_log<largest_group_size> c
   // First, so that an interrupted recovery cannot leave a single node without them.
   log.put_note(former_nodes_note, known_nodes(log));
   log.put_note(awaits_peers_note, never_served);
-  if (SYNOD_MUTANT(recovery_begins_no_era, *floor != 0, false)) {
+  if (SYNOD_MUTANT(recovery_begins_no_era, true, false)) {
     entries.begin_era(*floor);
     note_era(log, *floor);
   }

@@ -20,7 +20,6 @@
 #include "synod/service/call_type.hpp"
 #include "synod/service/detail/erased_machine.hpp"
 #include "synod/service/detail/local_nodes.hpp"
-#include "synod/service/exactly_once_client.hpp"  // released code may rely on this include
 #include "synod/service/limits.hpp"
 #include "synod/service/replicated.hpp"
 

@@ -25,7 +25,7 @@ namespace synod::inline SYNOD_ABI {
 struct session_use {
   /// Commands that one session has under way: at most the machine's `max_outstanding`.
   std::uint32_t window = machine::session_client::max_window;
-  std::uint32_t max_sessions = 32;
+  std::uint32_t pool_size = 32;  ///< sessions that one caller opens
   /// False: a command of an order that finds no room in a session goes at once, `at_most_once`.
   bool waits_for_session = true;
   /// Random bits, for a caller that may outlive the log. The id of a session is an index, which a
@@ -65,7 +65,7 @@ class session_pool {
       }
       if (is_used(all_[i]) && all_[i].is_reserved == is_reserved) ++alike;
     }
-    if (alike == std::uint64_t{use_.max_sessions} * (is_reserved ? 8 : 1)) return std::nullopt;
+    if (alike == std::uint64_t{use_.pool_size} * (is_reserved ? 8 : 1)) return std::nullopt;
     if (which == all_.size()) all_.emplace_back();
     all_[which] = {stage::opening, {}, 0, {}, is_for_renewal, is_reserved};
     return which;

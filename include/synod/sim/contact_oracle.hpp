@@ -69,10 +69,6 @@ class contact_oracle {
     }
   }
 
-  [[deprecated("use became_leader")]] void took_office(std::size_t slot, instant now) noexcept {
-    became_leader(slot, now);
-  }
-
  private:
   struct contacts {
     std::array<instant, largest_group_size> heard{};  // by slot

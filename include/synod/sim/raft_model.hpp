@@ -134,8 +134,6 @@ struct raft_observer {
            describe(s.log.last()) + ", commit " + std::to_string(s.commit.value);
   }
 
-  [[deprecated("use election_timeout")]] static constexpr duration patience = election_timeout;
-
  private:
   static std::string describe(log_position p) {
     return std::to_string(p.index.value) + "@" + std::to_string(p.ballot.value);

@@ -151,7 +151,7 @@ struct telling_host {
   }
   void appended(ticket id, log_position first) noexcept {
     if (tells) say("appends " + to_text(std::pair{id, first}));
-    synod::detail::notify_appended(next, id, first);
+    next.appended(id, first);
   }
   void refused(ticket id, refusal reason, std::optional<node_id> leader) noexcept {
     if (tells) say("refuses " + to_text(raft_trace::refused{id, reason, leader}));

@@ -21,7 +21,6 @@
 #include "synod/consensus/payload.hpp"
 #include "synod/machine/session_commands.hpp"
 #include "synod/replica/answer.hpp"
-#include "synod/service/exactly_once_client.hpp"  // released code may rely on this include
 #include "synod/sim/client_history.hpp"
 #include "synod/sim/detail/client_connection.hpp"
 #include "synod/sim/detail/stated_costs.hpp"

@@ -78,7 +78,6 @@ class sim {
   static constexpr bool charges_time = synod::detail::charges_time<Model>;
   using watcher = sim_watcher<sim, batch, charges_time>;
   static constexpr duration election_timeout = Model::election_timeout;
-  [[deprecated("use election_timeout")]] static constexpr duration patience = election_timeout;
   static constexpr bool forwards =
       requires(process& p, node_id n) { p.disconnected(n, instant{}); };
 
@@ -161,14 +160,6 @@ class sim {
     ask(*n.process, n.clock.at(now_));
     finish(slot);
     return true;
-  }
-  [[deprecated("use nodes()[slot].store")]] store& store_of(std::size_t slot) noexcept {
-    return nodes_[slot].store;
-  }
-  /// Submits a request to a bare core. Returns false if the node is down.
-  template <class Request = typename core::request>
-  [[deprecated("use call")]] bool ask(std::size_t slot, Request const& request) {
-    return call(slot, [&](auto& running, instant at) { running.ask(request, at); });
   }
   /// A node dies, unless it is down; it starts again after a while.
   void kill(std::size_t slot) {

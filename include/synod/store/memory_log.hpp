@@ -176,15 +176,6 @@ class sized_memory_log : public completes_writes {
   hard_state const& hard() const& noexcept { return hard_; }
   hard_state hard() const&& { return hard_; }
 
-  [[deprecated("use raft::term_and_vote::of(hard()).term")]] ballot in() const noexcept {
-    return {hard_.words[0]};
-  }
-  [[deprecated("use raft::term_and_vote::of(hard()).vote")]] std::optional<node_id> vote()
-      const noexcept {
-    if (hard_.words[2] == 0) return std::nullopt;
-    return node_id{hard_.words[1]};
-  }
-
  private:
   std::uint64_t completable() const noexcept {
     return failure_ ? failure_->which.sequence - 1 : issued_;

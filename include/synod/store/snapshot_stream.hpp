@@ -12,7 +12,7 @@
 
 #include "synod/base/abi.hpp"
 #include "synod/base/result.hpp"
-#include "synod/hash/xxh3_digest.hpp"
+#include "synod/hash/detail/private_xxhash.hpp"
 #include "synod/reflect/frame_bytes.hpp"
 
 namespace synod::inline SYNOD_ABI {

@@ -5,7 +5,6 @@
 #include "synod/base/detail/suspend_macros.inc"
 
 #include <algorithm>
-#include <charconv>
 #include <cstddef>
 #include <cstdint>
 #include <optional>
@@ -96,13 +95,15 @@ inline result<peer_address> parse_peer_address(std::string_view text) {
 
   std::string_view const digits = text.substr(colon + 1);
   if (digits.empty()) return bad("address: no port", text.size());
-  std::uint16_t port = 0;
-  auto const [end, wrong] = std::from_chars(digits.data(), digits.data() + digits.size(), port);
-  if (wrong == std::errc::result_out_of_range)
-    return bad("address: the port exceeds 65535", colon + 1);
-  auto const parsed = static_cast<std::size_t>(end - text.data());
-  if (parsed != text.size()) return bad("address: the port is not a number", parsed);
-  return peer_address{std::string(host), port};
+  std::uint32_t port = 0;
+  for (std::size_t i = 0; i < digits.size(); ++i) {
+    if (digits[i] < '0' || digits[i] > '9') {
+      return bad("address: the port is not a number", colon + 1 + i);
+    }
+    port = port * 10 + static_cast<std::uint32_t>(digits[i] - '0');
+    if (port > 65535) return bad("address: the port exceeds 65535", colon + 1);
+  }
+  return peer_address{std::string(host), static_cast<std::uint16_t>(port)};
 }
 
 namespace detail {
@@ -136,11 +137,11 @@ inline bool read_role(std::string_view text, peer_location& into) {
 
 /// Reads one entry of a list of nodes. Gives what is wrong, in words, and otherwise nothing.
 inline std::optional<std::string> read_peer(std::string_view entry, peer_location& into) {
-  constexpr std::size_t max_digits = 19;
+  std::size_t digits = 0;
   std::uint64_t id = 0;
-  char const* const last = entry.data() + std::min(entry.size(), max_digits);
-  auto const digits =
-      static_cast<std::size_t>(std::from_chars(entry.data(), last, id).ptr - entry.data());
+  while (digits < entry.size() && digits < 19 && entry[digits] >= '0' && entry[digits] <= '9') {
+    id = id * 10 + static_cast<std::uint64_t>(entry[digits++] - '0');
+  }
   if (digits == 0 || digits == entry.size() || entry[digits] != '=') return "not ID=HOST:PORT";
   if (id == 0) return "ids begin at 1";
   entry.remove_prefix(digits + 1);

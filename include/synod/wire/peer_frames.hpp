@@ -54,7 +54,6 @@ enum class frame_kind : std::uint8_t {
   alive,
   message,
   forwarded,
-  errand [[deprecated("use forwarded")]] = forwarded,
 };
 
 /// What stands at the front of received bytes. `size` 0: not whole yet; `needed` tells how many
@@ -212,12 +211,6 @@ inline result<incoming_request> read_forwarded(std::span<std::byte const> body) 
   }
   in.bytes = body.subspan(reader.at());
   return in;
-}
-
-using incoming_errand [[deprecated("use incoming_request")]] = incoming_request;
-[[deprecated("use read_forwarded")]] inline result<incoming_request> read_errand(
-    std::span<std::byte const> body) {
-  return read_forwarded(body);
 }
 
 }  // namespace synod::inline SYNOD_ABI::adapters

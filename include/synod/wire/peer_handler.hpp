@@ -45,39 +45,14 @@ concept peer_listener = requires(H& host, node_id node, life in, parting how, st
   { host.record_incarnation(node, incarnation) } noexcept -> std::same_as<bool>;
 };
 
-namespace detail {
-
-template <class H>
-concept has_on_forwarded = requires(H& host, node_id from, forwarded_request const& what,
-                                    std::span<std::byte const> bytes) {
-  { host.on_forwarded(from, what, bytes) } noexcept;
-};
-/// `on_errand` is the deprecated name of `on_forwarded`.
-template <class H>
-concept has_on_errand = requires(H& host, node_id from, forwarded_request const& what,
-                                 std::span<std::byte const> bytes) {
-  { host.on_errand(from, what, bytes) } noexcept;
-};
-
-template <class H>
-void notify_forwarded(H& host, node_id from, forwarded_request const& what,
-                      std::span<std::byte const> bytes) noexcept {
-  if constexpr (has_on_forwarded<H>) {
-    host.on_forwarded(from, what, bytes);
-  } else {
-    host.on_errand(from, what, bytes);
-  }
-}
-
-}  // namespace detail
-
 /// A listener that also takes what peers send; message and bytes live as long as the call. All
 /// calls come from the loop, none from within a call of the transport.
 template <class H, class Message>
 concept peer_handler =
-    peer_listener<H> && requires(H& host, node_id from, Message const& message, payload entries) {
+    peer_listener<H> && requires(H& host, node_id from, Message const& message, payload entries,
+                                 forwarded_request const& what, std::span<std::byte const> bytes) {
       { host.on_message(from, message, entries) } noexcept;
-      requires detail::has_on_forwarded<H> || detail::has_on_errand<H>;
+      { host.on_forwarded(from, what, bytes) } noexcept;
     };
 
 }  // namespace synod::inline SYNOD_ABI::adapters

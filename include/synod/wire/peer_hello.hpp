@@ -21,9 +21,6 @@
 
 namespace synod::inline SYNOD_ABI::adapters {
 
-[[deprecated("use protocol_version")]] inline constexpr std::uint32_t peer_protocol =
-    protocol_version;
-
 /// The longest text in a hello.
 inline constexpr std::size_t max_peer_text = 64;
 

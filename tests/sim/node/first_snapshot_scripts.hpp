@@ -58,11 +58,21 @@ class first_snapshot_scripts : public script_base {
  private:
   /// Opens the directory of a single node from before `history_version`.
   void upgrade() {
-    group_.protocol = history_version - 1;
-    bootstrap({1});
-    group_.protocol = group_.slots[1].protocol = protocol_version;
+    group_.protocol = protocol_version;
+    group_.initial_members = 1;
+    install(1, {1}, false).disk->store->run_tool([](any_log& log) {
+      membership alone;
+      alone.add_voter({1});
+      (void)log.bootstrap(alone);
+      auto const held = log.wide().recover().value();
+      detail::forced_entries entries{log, held,
+                                     raft::core<raft_on_any_log>::next_ballot(held.hard)};
+      entries.add_command(machine::session_protocol{history_version - 1});
+      entries.add_command(machine::session_open{seconds(60)});
+      (void)log.sync();
+    });
     hold_snapshots(1);
-    restart(1);
+    group_.start(1);
     sim_.run_for(seconds(2));
   }
   void hold_snapshots(std::size_t id) {

@@ -61,7 +61,7 @@ inline node_options draw_options(world& sim, plain_features const& features) {
   options.election_timeout = milliseconds(300);
   options.snapshot_entries = sim.one_in(3) ? 1000 : 5 + sim.below(30);
   tuning.limits = {.max_sessions = 256, .max_outstanding = 4, .max_reply_bytes = 128};
-  tuning.sessions = {.window = 4, .max_sessions = 2};
+  tuning.sessions = {.window = 4, .pool_size = 2};
   tuning.max_call_bytes = 1024;
   tuning.heartbeat = milliseconds(100);
   tuning.answer_timeout = milliseconds(500);
@@ -92,7 +92,7 @@ inline node_options draw_options(world& sim, plain_features const& features) {
     options.disk_reserve_bytes = sim.one_in(2) ? 0 : 1 + sim.below(10'000);
     tuning.catch_up_bytes = 1 + sim.below(300);
     tuning.sessions.window = static_cast<std::uint32_t>(1 + sim.below(4));
-    tuning.sessions.max_sessions = static_cast<std::uint32_t>(1 + sim.below(2));
+    tuning.sessions.pool_size = static_cast<std::uint32_t>(1 + sim.below(2));
   }
   return drawn;
 }

@@ -30,7 +30,7 @@ typed_setup make_coordinated(detail::node_sim::service_setup const& setup);
 detail::program_types typed_calls();
 detail::program_types coordinated_calls();
 
-/// A quarter of the commands are trimmed, as by a client of 0.2.0.
+/// A quarter of the commands lack their last member, as from a caller that does not know it.
 std::vector<std::byte> encode_typed_call(detail::node_sim::chain_call what, std::uint64_t token);
 std::vector<std::byte> encode_coordinated_call(detail::node_sim::chain_call what,
                                                std::uint64_t token);

@@ -76,7 +76,7 @@ class simulated_service final : public running_service,
       if (adapters::detail::has_verb(each.next(), machine::session_verb::open))
         opening_.emplace(id, offset);
     }
-    group_.propose_for_client(id, entries, adapters::detail::is_legacy_ticket(id), flow);
+    group_.propose_for_client(id, entries, flow);
   }
   void query(ticket id, std::span<std::byte const> request) { query_in({}, id, request); }
   void query_in(flow_id flow, ticket id, std::span<std::byte const> request) noexcept override {

@@ -16,6 +16,7 @@
 #include "synod/coordination/store_machine.hpp"
 #include "synod/machine/disk_machine.hpp"
 #include "synod/machine/typed_machine.hpp"
+#include "tests/machine/earlier_entries.hpp"
 #include "tests/sim/node/database.hpp"
 
 namespace synod::inline SYNOD_ABI::detail::node_sim {
@@ -165,9 +166,9 @@ class migrated_chain final : public disk_chain {
 
 template <class Machine, class Call>
 std::vector<std::byte> bytes_of_call(Call const& call, bool is_trimmed = false) {
+  if (is_trimmed) return test::trimmed_call<Machine>(call);
   std::vector<std::byte> bytes(typed_machine<Machine>::whole_call_size(call));
-  bytes.resize(is_trimmed ? typed_machine<Machine>::encode_call(call, bytes).value()
-                          : typed_machine<Machine>::encode_whole_call(call, bytes).value());
+  bytes.resize(typed_machine<Machine>::encode_whole_call(call, bytes).value());
   return bytes;
 }
 

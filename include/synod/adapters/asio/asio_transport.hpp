@@ -99,7 +99,6 @@ class asio_transport {
   void follow_log() { hub_->follow_log(); }
   /// `peer_identity::founders`: of this node from the next hello on, and of a connected one.
   void set_founders(std::string founders) { hub_->set_founders(std::move(founders)); }
-  std::string founders_of(node_id node) const { return hub_->founders_of(node); }
 
   /// Nodes that are connected.
   std::size_t connected() const noexcept { return hub_->connected(); }

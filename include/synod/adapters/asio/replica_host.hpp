@@ -20,11 +20,12 @@
 #include "synod/adapters/asio/detail/background_hasher.hpp"
 #include "synod/adapters/asio/detail/certificate_watch.hpp"
 #include "synod/adapters/asio/detail/node_runner.hpp"
+#include "synod/adapters/asio/detail/thread_background.hpp"
 #include "synod/adapters/asio/encryption.hpp"
-#include "synod/adapters/asio/large_machine.hpp"
+#include "synod/adapters/asio/snapshot_saver.hpp"
 #include "synod/base/abi.hpp"
+#include "synod/node/detail/large_snapshots.hpp"
 #include "synod/node/detail/plain/cluster_member.hpp"
-#include "synod/replica/stall_watch.hpp"  // released programs get it from this header
 #include "synod/service/metrics.hpp"
 #include "synod/service/raft_on_any_log.hpp"
 

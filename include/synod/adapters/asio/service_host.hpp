@@ -139,20 +139,18 @@ class service_host final : public service_node<Machine>,
   }
 
   void propose(ticket id, payload entries) noexcept override {
-    if (client_connections::owns(id))
-      return group_.propose_for_client(id, entries, detail::is_legacy_ticket(id));
+    if (client_connections::owns(id)) return group_.propose_for_client(id, entries);
     node_.propose(id, entries);
   }
   void query(ticket id, std::span<std::byte const> question) noexcept override {
-    bool const can_cancel = client_connections::owns(id) && !detail::is_legacy_ticket(id);
-    can_cancel ? node_.query(id, question) : node_.timed_query(id, question);
+    client_connections::owns(id) ? node_.query(id, question) : node_.timed_query(id, question);
   }
 
  private:
   using group = detail::replica_group<Machine, Core, replica_host>;
 
   void propose_in(flow_id flow, ticket id, payload entries) noexcept override {
-    group_.propose_for_client(id, entries, false, flow);
+    group_.propose_for_client(id, entries, flow);
   }
   void query_in(flow_id flow, ticket id, std::span<std::byte const> query) noexcept override {
     node_.query(id, query, flow);
@@ -297,8 +295,7 @@ class service_host final : public service_node<Machine>,
       forwarded_request what;
       what.type = forwarded_type::hand_over;
       what.number = move->to;
-      now.leader == now.id ? hand_over({move->to})
-                           : (void)node_.send_to_peer({now.leader}, what, history_version);
+      now.leader == now.id ? hand_over({move->to}) : (void)node_.send_to_peer({now.leader}, what);
     }
     return detail::with_admin_prefix(now);
   }

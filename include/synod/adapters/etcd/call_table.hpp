@@ -38,7 +38,7 @@ struct unary_request {
 /// For the loop's thread.
 class call_table {
  public:
-  call_table(grpc_loop& loop, etcd_options const& options, error_log& errors,
+  call_table(grpc_loop& loop, etcd_options const& options, remote::error_log& errors,
              restore_detector& history, member_selector& members)
       : loop_(loop), options_(options), errors_(errors), history_(history), members_(members) {}
 
@@ -176,7 +176,7 @@ class call_table {
 
   grpc_loop& loop_;
   etcd_options const& options_;
-  error_log& errors_;
+  remote::error_log& errors_;
   restore_detector& history_;
   member_selector& members_;
   std::map<call_id, call> calls_;

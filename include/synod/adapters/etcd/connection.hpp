@@ -115,7 +115,7 @@ class connection final : private member_selector::observer {
   etcd_options const options_;
   grpc_loop loop_;
   std::uint64_t restores_ = 0;  // makes each report differ, so that none is suppressed
-  error_log errors_{loop_, "etcd", options_.events};
+  remote::error_log errors_{loop_, "etcd", options_.events};
   std::weak_ptr<coordination::detail::granted_claims> claims_;
   restore_detector history_{[this](std::string const& evidence) { on_restore(evidence); }};
   member_selector members_{loop_, options_, errors_, history_, *this};

@@ -15,9 +15,9 @@
 #include <utility>
 #include <vector>
 
+#include "synod/adapters/detail/lock_engine/error_log.hpp"
 #include "synod/adapters/etcd/detail/restore_detector.hpp"
 #include "synod/adapters/etcd/dialer.hpp"
-#include "synod/adapters/etcd/error_log.hpp"
 #include "synod/adapters/etcd/failures.hpp"
 #include "synod/adapters/etcd/grpc_loop.hpp"
 #include "synod/adapters/etcd/messages.hpp"
@@ -47,7 +47,7 @@ class member_selector {
     ~observer() = default;
   };
 
-  member_selector(grpc_loop& loop, etcd_options const& options, error_log& errors,
+  member_selector(grpc_loop& loop, etcd_options const& options, remote::error_log& errors,
                   restore_detector& history, observer& owner)
       : loop_(loop),
         options_(options),
@@ -273,7 +273,7 @@ class member_selector {
 
   grpc_loop& loop_;
   etcd_options const& options_;
-  error_log& errors_;
+  remote::error_log& errors_;
   restore_detector& history_;
   observer& owner_;
   dialer dialer_;

@@ -23,7 +23,7 @@ namespace synod::inline SYNOD_ABI::adapters::detail::etcd {
 struct watch_environment {
   grpc_loop& loop;
   etcd_options const& options;
-  error_log& errors;
+  remote::error_log& errors;
   restore_detector& history;
   member_selector& members;
   call_table& calls;

@@ -226,13 +226,11 @@ inline sharded_backup_info load_shards(image_transfer& to,
   auto const verified = read_sharded_backup(path, [](auto const&, auto const&) {});
   std::uint64_t const floor = era_floor_for(path, next_era, verified.info.era_bound);
   std::uint32_t const shards = backup_step(path, "connecting", to.connect());
-  if (floor != 0) require_eras(to, path);
+  require_eras(to, path);
   sharded_backup_info info = stage_images(to, known, path, shards);
   // Clients must not arrive at an empty service that serves them.
   bool const holds_clients = to.awaits_restore();
-  auto const note_restore = [&] {
-    return to.note_restore(verified.cluster_id, floor != 0 ? floor : unix_microseconds());
-  };
+  auto const note_restore = [&] { return to.note_restore(verified.cluster_id, floor); };
   if (holds_clients) {
     reply<void> const noted = note_restore();  // nodes of 0.3.0 do not know it
     if (noted.status() != call_status::not_understood)

@@ -188,13 +188,6 @@ class sized_rocksdb_log : public completes_writes {
   }
   std::optional<payload> read(entry_run const& which) const noexcept { return m_->log.read(which); }
   hard_state const& hard() const noexcept { return m_->hard; }
-  [[deprecated("use raft::term_and_vote::of(hard()).term")]] ballot in() const noexcept {
-    return raft::term_and_vote::of(hard()).term;
-  }
-  [[deprecated("use raft::term_and_vote::of(hard()).vote")]] std::optional<node_id> vote()
-      const noexcept {
-    return raft::term_and_vote::of(hard()).vote;
-  }
 
   /// As of `snapshot_store`. Once it is complete it goes to disk, in parts, behind all that was
   /// written before; `snapshot()` shows it from the `poll` on that finds it there. Without effect

@@ -40,7 +40,7 @@ consteval host_hook::id wrong_log_host_hook() {
         { host.storage() } noexcept -> std::same_as<typename Core::storage const&>;
       })
     return hook::bad_storage;
-  if (!has_appended<Host> && !has_accepted<Host>) return hook::bad_appended;
+  if (!has_appended<Host>) return hook::bad_appended;
   if (wrong_optional_host_hook<Host> != hook::none) return wrong_optional_host_hook<Host>;
   if (!log_host<Host, Core>) return hook::bad_refused;
   if (!requires(Host& host, ticket id, log_index index) {

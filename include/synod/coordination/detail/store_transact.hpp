@@ -24,7 +24,6 @@
 #include "synod/base/detail/linkage.hpp"
 #include "synod/coordination/detail/store_paging.hpp"
 #include "synod/coordination/transaction.hpp"
-#include "synod/resilience/exponential_backoff.hpp"  // released programs rely on it
 
 namespace synod::inline SYNOD_ABI::detail::mvcc {
 

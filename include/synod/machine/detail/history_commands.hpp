@@ -35,15 +35,28 @@ class history_commands {
   }
   /// What precedes the inner machine in a snapshot.
   static void save_own(Sessions const& state, std::vector<std::byte>& out) { state.save_own(out); }
-  static bool is_supported(Sessions const& state) noexcept {
-    return state.limits_.known_protocol >= history_version;
+  /// The state will apply a stored log, whose entries follow earlier rules until it says otherwise.
+  static void replay_stored_log(Sessions& state) noexcept { state.progress_.replays = true; }
+  static bool follows_todays_rules(Sessions const& state) noexcept {
+    return !state.progress_.replays || is_in_force(state);
+  }
+  /// Services also had room for 4,096 sessions until protocol 8, unless their program chose a
+  /// limit.
+  static void replay_as_service(Sessions& state) noexcept {
+    replay_stored_log(state);
+    if (state.limits_.max_sessions == largest_max_sessions)
+      state.history_.first_max_sessions = 4096;
+  }
+  static std::uint32_t max_sessions_now(Sessions const& state) noexcept {
+    std::uint32_t const first = state.history_.first_max_sessions;
+    return first != 0 && state.protocol_ < cluster_id_version ? first : state.limits_.max_sessions;
   }
   /// Whether every node that reads this log knows `history_version`.
   static bool is_in_force(Sessions const& state) noexcept {
     return state.protocol_ >= history_version || state.history_.has_limits;
   }
   static bool awaits_initial_state(Sessions const& state) noexcept {
-    return state.progress_.is_unused && is_supported(state);
+    return state.progress_.is_unused;
   }
   static bool awaits_settings(Sessions const& state) noexcept {
     return !state.history_.has_limits && state.protocol_ >= history_version;
@@ -104,8 +117,7 @@ class history_commands {
     if (state.progress_.needs_snapshot > state.history_.era_index)
       return state.progress_.needs_snapshot;
     if (state.history_.era_floor != 0) return state.history_.era_index;
-    bool const is_safe =
-        state.history_.initial_hash != 0 || state.progress_.is_unused || !is_supported(state);
+    bool const is_safe = state.history_.initial_hash != 0 || state.progress_.is_unused;
     return {SYNOD_MUTANT(upgrade_keeps_first_entries, is_safe, true) ? 0U : 2U};
   }
 
@@ -117,7 +129,7 @@ class history_commands {
   /// What the `initial_state` entries carry together.
   static void save_initial_state(Sessions const& state, std::vector<std::byte>& out) {
     detail::save_settings(out, detail::hash_initial_state(state.inner_), state.limits_,
-                          state.inner_);
+                          state.history_.first_max_sessions, state.inner_);
     if constexpr (saveable<decltype(state.inner_)>) {
       auto complete = state.inner_;
       detail::store_all_members(complete, true);
@@ -133,7 +145,8 @@ class history_commands {
     save_settings(state, entry);
   }
   static void save_settings(Sessions const& state, std::vector<std::byte>& out) {
-    detail::save_settings(out, state.history_.initial_hash, state.limits_, state.inner_);
+    detail::save_settings(out, state.history_.initial_hash, state.limits_,
+                          state.history_.first_max_sessions, state.inner_);
   }
 
   static session_status apply(Sessions& state, log_index index, session_verb verb, bytes body) {
@@ -144,7 +157,7 @@ class history_commands {
   /// Lets the inner machine see the history that it is in.
   static std::size_t apply_in_scope(Sessions& state, context const& in, bytes command,
                                     std::span<std::byte> out) noexcept {
-    synod::detail::has_history_rules = is_in_force(state);
+    synod::detail::has_history_rules = follows_todays_rules(state);
     synod::detail::command_scope& scope = state.progress_.commands;
     scope.index = in.index.value - state.history_.index_offset;
     scope.executions = 0;
@@ -201,12 +214,8 @@ class history_commands {
   /// Open sessions rely on all but the first, so those can only be raised.
   static void visit_limits(Sessions& state, limit_visitor const& visit) {
     session_limits wanted = state.limits_;
-    std::uint32_t count = wanted.max_sessions_at(history_version);
-    visit("sessions.max_sessions", count, 256, 1U << 20);
-    if (count != wanted.max_sessions_at(history_version)) {
-      wanted.max_sessions = count;
-      wanted.raised_max_sessions = 0;
-    }
+    visit("sessions.max_sessions", wanted.max_sessions, 256, largest_max_sessions);
+    if (wanted.max_sessions != state.limits_.max_sessions) state.history_.first_max_sessions = 0;
     auto const raise = [&](char const* name, std::uint32_t& value, std::uint32_t maximum) {
       visit(name, value, value, value < maximum ? maximum : value);
     };
@@ -219,7 +228,6 @@ class history_commands {
 
  private:
   static session_status dispatch(Sessions& state, log_index index, session_verb verb, bytes body) {
-    if (!is_supported(state)) return session_status::bad_command;
     reader from{body};
     if (verb == session_verb::initial_state) return receive_chunk(state, index, from);
     if (verb == session_verb::set_limit) return set_limit(state, from);
@@ -254,7 +262,7 @@ class history_commands {
     if (!(from.get(has_older_peers) && from.get(offset) && from.get(total) && from.get(chunk) &&
           from.at_end()))
       return session_status::bad_command;
-    // A new cluster agrees on no protocol until it has met all its members.
+    // Earlier logs set this flag while a member could not read a snapshot with limits.
     if (state.protocol_ == 0 && !has_older_peers) state.history_.has_limits = true;
     auto& received = state.progress_.received;
     if (offset == 0) received.clear();
@@ -277,6 +285,7 @@ class history_commands {
     state.history_.initial_hash = settings.initial_hash;
     if (SYNOD_MUTANT(initial_state_is_ignored, false, true)) return {};
     state.limits_ = settings.sessions;
+    state.history_.first_max_sessions = settings.first_max_sessions;
     state.progress_.has_new_limits = !detail::load_limits(state.inner_, settings.limits);
     if constexpr (saveable<inner>) {
       std::vector<std::byte> own;
@@ -300,6 +309,7 @@ class history_commands {
     if (std::exchange(state.history_.has_limits, true)) return session_status::stale;
     state.history_.initial_hash = settings.initial_hash;
     change_session_limits(state, settings.sessions);
+    state.history_.first_max_sessions = settings.first_max_sessions;
     detail::load_limits(state.inner_, settings.limits);
     // An earlier snapshot lacks the limits, so the entries after it depend on the argument.
     state.progress_.require_snapshot({index.value - state.history_.index_offset});

@@ -22,7 +22,8 @@ struct state_layout {
   static constexpr std::uint32_t mark = 0x31484353;  // "SCH1"
 
   std::span<std::uint32_t const> members;
-  /// Empty for a program before 0.3.0. Its children are the state, and then the calls.
+  /// Empty in data that was stored before protocol 10. Its children are the state, and then the
+  /// calls.
   type_view schema;
 
   explicit state_layout(std::span<std::uint32_t const> all) noexcept : members(all) {
@@ -64,7 +65,7 @@ inline constexpr std::uint8_t schema_response[] = {1, 0, 1};
 type_view schema_of(auto const& version) noexcept {
   return state_layout{version.state.members}.schema;
 }
-/// What a release before 0.3.0 makes of the same types.
+/// The same types as they were stored before protocol 10.
 void drop_schema(auto& version) {
   version.state.members.resize(state_layout{version.state.members}.members.size());
 }

@@ -26,18 +26,20 @@ using synod::detail::limit_view;
 
 /// So that a double holds the numbers of an era exactly.
 inline constexpr std::uint64_t max_era_floor = 9'000'000'000'000'000;
+inline constexpr std::uint32_t largest_max_sessions = std::uint32_t{1} << 20;
 /// Room for the response to `list_limits`.
 inline constexpr std::size_t limit_list_bytes = 16'384;
 
 /// Replicated, and saved with the sessions.
 struct session_history {
   std::uint64_t era_floor = 0;
-  log_index era_index;             ///< of the entry that began the era
-  std::uint64_t index_offset = 0;  ///< from log indexes to session IDs and `context::index`
-  std::uint64_t initial_hash = 0;  ///< of the logged initial state; 0: there is none
-  bool has_limits = false;         ///< snapshots contain the limits
-  duration read_lease = {};        ///< the longest that a leader may hold
-  bool is_sealed = false;          ///< by a final backup, until it is lifted or an era begins
+  log_index era_index;                   ///< of the entry that began the era
+  std::uint64_t index_offset = 0;        ///< from log indexes to session IDs and `context::index`
+  std::uint64_t initial_hash = 0;        ///< of the logged initial state; 0: there is none
+  bool has_limits = false;               ///< snapshots contain the limits
+  duration read_lease = {};              ///< the longest that a leader may hold
+  bool is_sealed = false;                ///< by a final backup, until it is lifted or an era begins
+  std::uint32_t first_max_sessions = 0;  ///< applies to the entries before protocol 8; 0: as later
 
   friend bool operator==(session_history const&, session_history const&) = default;
 };
@@ -45,6 +47,7 @@ struct session_history {
 /// Not saved: a replica takes no snapshot while it waits for the initial state.
 struct history_progress {
   bool is_unused = true;  ///< no result has depended on the constructor's arguments yet
+  bool replays = false;   ///< see `history_commands::replay_stored_log`
   std::vector<std::byte> received;
   error halt;
   bool has_new_limits = false;  ///< a replay would take some limit from the argument
@@ -64,15 +67,19 @@ struct history_progress {
 struct saved_settings {
   std::uint64_t initial_hash = 0;
   session_limits sessions;
-  std::span<std::byte const> limits;  ///< names and values
+  std::span<std::byte const> limits;     ///< names and values
+  std::uint32_t first_max_sessions = 0;  ///< see `session_history`
 
   /// `sessions` holds the reader's own limits beforehand.
   bool read(auto& from) {
     std::uint32_t const own_window = sessions.max_outstanding;
-    return from.get(initial_hash) && from.get(sessions.max_sessions) &&
-           from.get(sessions.raised_max_sessions) && from.get(sessions.max_outstanding) &&
-           from.get(sessions.max_reply_bytes) && from.get(sessions.max_timeout.ns) &&
-           from.get(limits) && sessions.max_outstanding != 0 &&
+    std::uint32_t raised = 0;
+    if (!(from.get(initial_hash) && from.get(sessions.max_sessions) && from.get(raised)))
+      return false;
+    first_max_sessions = raised > sessions.max_sessions ? sessions.max_sessions : 0;
+    if (first_max_sessions != 0) sessions.max_sessions = raised;
+    return from.get(sessions.max_outstanding) && from.get(sessions.max_reply_bytes) &&
+           from.get(sessions.max_timeout.ns) && from.get(limits) && sessions.max_outstanding != 0 &&
            (sessions.max_outstanding <= own_window || sessions.max_outstanding <= 4096);
   }
 };
@@ -92,12 +99,13 @@ void save_limits(auto& out, auto const& inner) {
 }
 template <class Bytes>
 void save_settings(Bytes& out, std::uint64_t initial_hash, session_limits const& sessions,
-                   auto const& inner) {
+                   std::uint32_t first_max_sessions, auto const& inner) {
   Bytes limits;
   detail::save_limits(limits, inner);
-  detail::append(out, initial_hash, sessions.max_sessions, sessions.raised_max_sessions,
-                 sessions.max_outstanding, sessions.max_reply_bytes, sessions.max_timeout.ns,
-                 limits);
+  bool const is_raised = first_max_sessions != 0;
+  detail::append(out, initial_hash, is_raised ? first_max_sessions : sessions.max_sessions,
+                 is_raised ? sessions.max_sessions : 0, sessions.max_outstanding,
+                 sessions.max_reply_bytes, sessions.max_timeout.ns, limits);
 }
 
 /// Ignores the ranges. A limit that only one side knows belongs to another version of the program.

@@ -181,7 +181,7 @@ class session_snapshot_reader {
     if (has_history && !read_history(read)) return error_;
     if (has_lease && !(in_.get(read.history.read_lease.ns) && read.history.read_lease.ns != 0))
       return error{errc::bad_input, "sessions: invalid read lease", in_.at()};
-    if (!read.history.has_limits && head.sessions > limits_.max_sessions_at(read.protocol)) {
+    if (!read.history.has_limits && head.sessions > limits_.max_sessions) {
       return error{errc::too_large, "sessions: the session count exceeds its limit", 9};
     }
     for (std::uint32_t i = 0; i < head.sessions; ++i) {
@@ -214,7 +214,6 @@ class session_snapshot_reader {
   }
 
   bool read_history(table& to) {
-    if (limits_.known_protocol < history_version) return error_ = newer_program, false;
     std::size_t const place = in_.at();
     session_history& history = to.history;
     bool const is_valid =
@@ -222,6 +221,7 @@ class session_snapshot_reader {
         history.index_offset < max_era_floor * 128 && in_.get(history.has_limits) &&
         (history.has_limits ? to.settings.read(in_) : history.era_floor != 0);
     history.initial_hash = to.settings.initial_hash;
+    history.first_max_sessions = to.settings.first_max_sessions;
     limits_ = to.settings.sessions;
     return is_valid || refuse(errc::bad_input, "sessions: invalid era or limits", place);
   }

@@ -35,39 +35,12 @@ inline std::vector<std::byte> encode_scanned(std::span<std::byte const> call, ty
   return bytes;
 }
 
-/// For a node before 0.3.0, which knows at least `known` members of the call.
-inline std::vector<std::byte> trimmed_call(call_catalog const& calls,
-                                           std::span<std::byte const> call, std::size_t known = 0) {
-  call_catalog::entry const* const found = calls.find(call);
-  if (found == nullptr) return {};
-  auto scanned = scan_call(call.subspan(sizeof(call_number)), found->type, known);
-  if (!scanned || scanned->head.form == call_form::trimmed) return {};
-  scanned->head.form = call_form::trimmed;
-  return encode_scanned(call, found->type, *scanned);
-}
-
-/// The announcement of the same program, built with a release before 0.3.0.
-inline std::vector<std::byte> without_schemas(std::span<std::byte const> command) {
-  std::vector<std::byte> bytes;
-  if (number_of_call(command) != announcement_number) return bytes;
-  byte_reader from{command.subspan(sizeof(call_number))};
-  version_announcement news;
-  if (!from.get(news)) return bytes;
-  drop_schema(news.of.known);
-  machine::detail::append(bytes, announcement_number, news);
-  for (machine_version part; from.get(part); machine::detail::append(bytes, part))
-    drop_schema(part);
-  return bytes;
-}
-
 /// What a node makes of the calls that it proposes. `Machine` is an `any_typed_machine`.
 template <class Machine>
 struct call_adapter {
   call_catalog const& calls;
   Machine const& machine;
-  bool all_read_whole_calls;
   std::size_t max_bytes = SIZE_MAX;
-  std::size_t presumed_members = 0;  ///< that all nodes know, until the log names a version
 
   /// Supplies the members that an older caller has left out. A call with invalid keys loses all its
   /// members, so that no later program takes it for one that was executed; so does one that
@@ -79,23 +52,15 @@ struct call_adapter {
     if (found->members != 0 && !head.get(call.subspan(sizeof(call_number)))) return {};
     bool const is_short =
         SYNOD_MUTANT(short_calls_reach_the_log, head.count < found->members, false);
-    if (!is_short && SYNOD_MUTANT(invalid_keys_reach_the_log, !found->has_keys, true))
-      return for_all_nodes(call);
+    if (!is_short && SYNOD_MUTANT(invalid_keys_reach_the_log, !found->has_keys, true)) return {};
     std::vector<std::byte> whole = machine.completed(call);
     if (whole.empty() || (is_short && whole.size() > max_bytes)) return {call[0], call[1]};
-    if (!is_short) return for_all_nodes(call);
+    if (!is_short) return {};
     if (head.form == call_form::trimmed) head.form = call_form::completed;
     head.count = static_cast<std::uint8_t>(found->members);
     byte_writer to{whole.data() + sizeof(call_number)};
     head.put(to);
-    return all_read_whole_calls ? whole : for_all_nodes(whole);
-  }
-  std::vector<std::byte> for_all_nodes(std::span<std::byte const> call) const {
-    if (all_read_whole_calls) return {};
-    if (!machine.has_agreed()) return trimmed_call(calls, call, presumed_members);
-    auto const& agreed = machine.agreed(number_of_call(call) / numbers_per_list).in_force.calls;
-    std::size_t const place = number_of_call(call) % numbers_per_list;
-    return trimmed_call(calls, call, place < agreed.size() ? agreed[place].members.size() : 0);
+    return whole;
   }
 };
 
@@ -120,9 +85,8 @@ class field_editor {
   std::vector<std::byte> edited_;
 };
 
-/// Passes the command of each entry to `adapt`. Releases before 0.3.0 cannot read a stamp.
-std::vector<std::byte> adapted_entries(payload entries, auto const& adapt,
-                                       bool keeps_stamps = false) {
+/// Passes the command of each entry to `adapt`.
+std::vector<std::byte> adapted_entries(payload entries, auto const& adapt) {
   constexpr std::size_t request_head = 1 + encoded_size(machine::session_request{});
   constexpr std::size_t direct_head = 1 + encoded_size(machine::session_direct{});
   static_assert(entry_header_bytes == sizeof(length_field));
@@ -131,7 +95,6 @@ std::vector<std::byte> adapted_entries(payload entries, auto const& adapt,
     auto const stamped = each.next();
     if (stamped.empty()) continue;
     auto const entry = machine::detail::without_stamp(stamped);
-    auto const kept = SYNOD_MUTANT(older_nodes_get_stamps, keeps_stamps, true) ? stamped : entry;
     auto const verb = static_cast<machine::session_verb>(entry.front());
     std::size_t const head = verb == machine::session_verb::request  ? request_head
                              : verb == machine::session_verb::direct ? direct_head
@@ -140,11 +103,9 @@ std::vector<std::byte> adapted_entries(payload entries, auto const& adapt,
     if (head < entry.size()) command = adapt(entry.subspan(head));
     if (!command.empty() &&
         decode<std::span<std::byte const>>(entry.subspan(head - sizeof(length_field)))) {
-      field_editor one{kept};
+      field_editor one{stamped};
       one.replace(entry.subspan(head), command);
       all.replace(stamped, one.finish());
-    } else if (kept.size() != stamped.size()) {
-      all.replace(stamped, {kept.begin(), kept.end()});
     }
   }
   return all.finish();

@@ -23,7 +23,7 @@
 #include "synod/base/mutant.hpp"
 #include "synod/base/time.hpp"
 #include "synod/consensus/payload.hpp"
-#include "synod/hash/xxh3_digest.hpp"
+#include "synod/hash/detail/private_xxhash.hpp"
 #include "synod/node/detail/database_thread.hpp"
 #include "synod/node/detail/disk_executor.hpp"
 #include "synod/node/detail/disk_startup.hpp"

@@ -20,7 +20,7 @@
 #include "synod/base/ids.hpp"
 #include "synod/base/mutant.hpp"
 #include "synod/consensus/payload.hpp"
-#include "synod/hash/xxh3_digest.hpp"
+#include "synod/hash/detail/private_xxhash.hpp"
 #include "synod/node/detail/disk_executor.hpp"
 #include "synod/node/detail/disk_loader.hpp"
 #include "synod/replica/detail/logged_commands.hpp"
@@ -238,6 +238,7 @@ class disk_startup {
     sessions own = executor_.state();
     auto made = sessions::make(own.limits(), database_.hooks.make_in_memory());
     if (made) sessions::history_access::commands(*made) = sessions::history_access::commands(own);
+    if (made) sessions::history_access::replay_as_service(*made);
     if (!made || !held_) return made;
     std::vector<std::byte> saved;
     if (!read_snapshot_into(saved, log_, *held_, 0, held_->bytes)) return unreadable_snapshot;

@@ -107,12 +107,12 @@ class group_space {
   }
   /// `filter_proposal`. `others`: bytes in flight that did not pass through here.
   payload admit(Group& group, ticket request, payload entries, auto const& is_allowed,
-                auto const& respond, std::uint64_t others = 0, bool is_legacy = false) {
+                auto const& respond, std::uint64_t others = 0) {
     if (SYNOD_MUTANT(proposals_ignore_space, !is_tight(group), true)) return entries;
     if (!may_grow(group, others + entries.bytes.size())) {
       entries = filter_proposal(
           entries, group.replica().machine(), is_allowed,
-          [&](std::uint64_t bytes) { return decide(group, others + bytes); }, respond, is_legacy);
+          [&](std::uint64_t bytes) { return decide(group, others + bytes); }, respond);
     }
     if (entries.entries == 0) return entries;
     in_flight_[request] = {group.id(), entries.bytes.size()};
@@ -132,8 +132,7 @@ class group_space {
     auto const& sessions = group.replica().machine();
     if (SYNOD_MUTANT(proposals_ignore_space, used.saved.bytes >= quota_, false)) {
       return filter_proposal(
-          entries, sessions, is_allowed, [&](std::uint64_t) { return decide(group, 0); }, respond,
-          flow == flow_id{});
+          entries, sessions, is_allowed, [&](std::uint64_t) { return decide(group, 0); }, respond);
     }
     // Each shard lets one command pass, of any size. Together they must not fill the node.
     bool const is_crowded =

@@ -64,29 +64,22 @@ payload admitted_prefix(payload entries, auto const& rejects, auto const& respon
 }
 
 /// Returns the entries that may be proposed, and calls `respond(answer)` for the others.
-/// `decide(bytes admitted so far)` returns `done`, `over_quota`, `disk_full` or `log_full`. A
-/// legacy client cannot read a rejection: it is refused, and retries until it times out.
+/// `decide(bytes admitted so far)` returns `done`, `over_quota`, `disk_full` or `log_full`.
 payload filter_proposal(payload entries, auto const& sessions, auto const& is_allowed,
-                        auto const& decide, auto const& respond, bool is_legacy = false) {
-  bool is_refused = false;
+                        auto const& decide, auto const& respond) {
   auto const rejects = [&](std::uint32_t offset, std::span<std::byte const> entry,
                            std::size_t bytes) {
-    if (is_refused) return true;
     auto const request = detail::growing_request(entry, sessions, is_allowed);
     call_status const status = request ? decide(bytes) : call_status::done;
     if (!request || status == call_status::done) return false;
-    is_refused = is_legacy;
     auto const why = status == call_status::over_quota ? machine::session_status::over_quota
                                                        : machine::session_status::disk_full;
-    // Clients before 0.3.0 ignore this mark, and report `disk_full`.
     std::array const mark{std::byte{1}};
     auto const cause = std::span{mark}.first(status == call_status::log_full ? 1 : 0);
-    is_legacy ? respond(refused(refusal::full))
-              : detail::reject_entry(offset, *request, why, respond, cause);
+    detail::reject_entry(offset, *request, why, respond, cause);
     return true;
   };
-  payload const admitted = detail::admitted_prefix(entries, rejects, respond);
-  return is_refused ? payload{} : admitted;
+  return detail::admitted_prefix(entries, rejects, respond);
 }
 
 }  // namespace synod::inline SYNOD_ABI::adapters::detail

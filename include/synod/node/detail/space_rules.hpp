@@ -23,7 +23,7 @@ struct space_report {
   /// More than a group commits between two measurements.
   static constexpr std::uint64_t ample = std::uint64_t{256} << 20;
 
-  // Bits of a `headroom` that no disk gives. Nodes before 0.3.0 admit one command at a time.
+  // Bits of a `headroom` that no disk gives.
   static constexpr std::uint64_t log_is_full = 1;  ///< reject commands that add data
   static constexpr std::uint64_t log_is_long = 2;  ///< hold all but renewals
   static constexpr std::uint64_t at_quota =

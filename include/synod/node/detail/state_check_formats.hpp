@@ -23,9 +23,6 @@
 
 namespace synod::inline SYNOD_ABI::adapters::detail {
 
-/// The first protocol version with state checks.
-inline constexpr std::uint32_t state_check_version = 8;
-
 /// The first byte of a marker entry. It is no `session_verb`, so the entry changes nothing.
 inline constexpr std::byte marker_verb{0x80};
 

@@ -15,7 +15,7 @@
 #include "synod/base/abi.hpp"
 #include "synod/base/random.hpp"
 #include "synod/base/time.hpp"
-#include "synod/hash/xxh3_digest.hpp"
+#include "synod/hash/detail/private_xxhash.hpp"
 #include "synod/machine/state_machine.hpp"
 #include "synod/node/detail/saved_view.hpp"
 #include "synod/node/detail/state_digest.hpp"

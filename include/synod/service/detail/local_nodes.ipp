@@ -71,7 +71,6 @@ SYNOD_INLINE void local_nodes::start(std::size_t id, std::source_location by) {
   chosen.max_response_bytes = max_response_bytes + 64;
   chosen.max_batch_bytes = 2 * max_command_bytes;
   chosen.follower_reads = true;
-  chosen.logs_initial_state = true;
   chosen.commit_notice_delay = {};
   raft::options protocol{.self = {id}, .seed = id};
   protocol.max_message_bytes = chosen.max_batch_bytes;

@@ -72,12 +72,7 @@ class plain_admin final : public admin_backend,
                        now->state_bytes, now->quota_bytes};
     all.is_stale = is_stale;
     if (is_stale && all.problem.empty()) all.problem = "no majority responds";
-    // A node of 0.2.0 reports neither protocols nor shortages.
-    bool const seems_full =
-        now->protocols.empty() && now->quota_bytes != 0 && now->state_bytes >= now->quota_bytes;
-    all.degraded = synod::detail::degradation_text(
-        down_among(now->members),
-        seems_full ? synod::detail::shortage_text({}, true, false) : now->shortage);
+    all.degraded = synod::detail::degradation_text(down_among(now->members), now->shortage);
     for (std::size_t i = 0; i < std::min(now->members.size(), now->protocols.size()); ++i) {
       if (now->protocols[i] != 0)
         all.protocols[now->members[i].id] = static_cast<std::uint32_t>(now->protocols[i]);

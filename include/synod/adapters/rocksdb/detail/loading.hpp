@@ -19,8 +19,8 @@
 #include <vector>
 
 #include "synod/adapters/rocksdb/detail/disk_edit.hpp"
-#include "synod/adapters/rocksdb/detail/format_1.hpp"
 #include "synod/adapters/rocksdb/detail/records.hpp"
+#include "synod/adapters/rocksdb/detail/replay/format_1.hpp"
 #include "synod/base/abi.hpp"
 #include "synod/base/array_queue.hpp"
 #include "synod/store/log_table.hpp"

@@ -14,9 +14,9 @@
 // | alive                                              | alive                                    |
 // |                                                    | message: the `cluster_identity`          |
 //
-// A service that accepts read_index and cancel_query puts `held_queries_version` in its ready
-// frame. From `schema_version` on, the hello and that frame have the hash of a `call_catalog`. If
-// they differ, a second ready frame has the service's schemas, and the client checks them.
+// A service that accepts read_index and cancel_query puts a `ready_level` in its ready frame.
+// The hello and a typed service's ready frame have the hash of a `call_catalog`. If they differ, a
+// second ready frame has the service's schemas, and the client checks them.
 #pragma once
 
 #include "synod/base/detail/suspend_macros.inc"
@@ -60,11 +60,13 @@ inline peer_options client_limits(encryption* tls = nullptr, std::uint64_t seed 
   return limits;
 }
 
+struct ready_level {
+  static constexpr std::uint32_t bytes = 9;
+  static constexpr std::uint32_t typed = 10;  ///< a hash follows
+};
+
 inline constexpr std::uint64_t client_ticket_bit = std::uint64_t{1} << 63;
-inline constexpr std::uint64_t legacy_ticket_bit = std::uint64_t{1} << 62;
 constexpr bool is_client_ticket(ticket id) noexcept { return (id.value & client_ticket_bit) != 0; }
-/// Whether the client of this request predates `limits_version`.
-constexpr bool is_legacy_ticket(ticket id) noexcept { return (id.value & legacy_ticket_bit) != 0; }
 
 /// A node at its limit sends `stops`, which clients of every version can read, with the reason in
 /// `found`.
@@ -169,20 +171,17 @@ class client_table final : private client_codec {
     return holder_ != nullptr ? holder_->catalog() : nullptr;
   }
   bool sends_schemas(peer_hello const& to) const {
-    return catalog() != nullptr && to.protocol >= schema_version &&
-           catalog()->differs_from(to.from.process);
+    return catalog() != nullptr && catalog()->differs_from(to.from.process);
   }
   peer_refusal refusal_at_limit(std::string const& why) const override {
     return {hello_refusal::stops, why, {}};
   }
   void welcome(peer_link& link) override {
-    std::uint32_t const theirs = link.hello->protocol;
-    if (catalog() != nullptr && theirs >= schema_version) {
-      link.send(2, frame_kind::ready, {}, schema_version, catalog()->hash());
+    if (catalog() != nullptr) {
+      link.send(2, frame_kind::ready, {}, ready_level::typed, catalog()->hash());
       if (sends_schemas(*link.hello)) link.send(2, frame_kind::ready, {}, catalog()->schemas());
-    } else if (holder_ != nullptr && theirs >= held_queries_version) {
-      link.send(2, frame_kind::ready, {},
-                theirs >= history_version ? history_version : held_queries_version);
+    } else if (holder_ != nullptr) {
+      link.send(2, frame_kind::ready, {}, ready_level::bytes);
     } else {
       link.send(2, frame_kind::ready, {});
     }
@@ -192,8 +191,7 @@ class client_table final : private client_codec {
     if (kind != frame_kind::forwarded) return error{errc::bad_input, "frame: unexpected kind", 0};
     auto const in = read_forwarded(body);
     if (!in) return in.error();
-    bool const is_legacy = link.hello->protocol < limits_version;
-    ticket const id{++tickets_ | client_ticket_bit | (is_legacy ? legacy_ticket_bit : 0)};
+    ticket const id{++tickets_ | client_ticket_bit};
     // A client has one flow, whatever number it gives.
     flow_id flow{holder_ != nullptr ? in->what.offset : 0};
     if (flow.is_paced()) flow = flow_id::of(mix64(from));

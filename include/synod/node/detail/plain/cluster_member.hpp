@@ -106,9 +106,10 @@ class cluster_member {
         std::max(initial.max_response_bytes(), options_.least_response_bytes);
     chosen.max_apply_entries = std::min<std::uint64_t>(chosen.max_apply_entries, 512);
     chosen.logs_initial_state = true;
+    chosen.follower_reads = true;
     history_.start(initial);
     version_ = std::min(protocol_version, initial.limits().known_protocol);
-    error failed = members_.open(records_members && version_ >= history_version, own_location().at);
+    error failed = members_.open(records_members, own_location().at);
     if (failed.code != errc::ok) return failed;
     if (group_host_.check.is_enabled()) {
       group_.check.hasher = make_hasher();
@@ -217,10 +218,9 @@ class cluster_member {
   bool has_joined() const {
     return log_.note(synod::detail::members_note) || log_.note(joined_at_note);
   }
-  /// False if the peer is not connected, or its protocol version is below `since`.
-  bool send_to_peer(node_id to, forwarded_request const& what, std::uint32_t since) noexcept {
-    return transport_ && transport_->protocol_of(to) >= since &&
-           transport_->send(to, what, std::span<std::byte const>{});
+  /// False if the peer is not connected.
+  bool send_to_peer(node_id to, forwarded_request const& what) noexcept {
+    return transport_ && transport_->send(to, what, std::span<std::byte const>{});
   }
 
   /// Drops all entries that the snapshot covers, so that no other node is sent them, unless this

@@ -36,10 +36,10 @@ class command_admission final : synod::detail::command_gate {
   }
 
   /// `filter_proposal` for a remote client.
-  payload admit_remote(ticket id, payload entries, bool is_legacy, auto const& respond) {
+  payload admit_remote(ticket id, payload entries, auto const& respond) {
     if (!exceeds_sessions(entries)) {
       return space_.admit(group_, id, entries, allowed_command{*this}, respond,
-                          calls_.command_bytes(), is_legacy);
+                          calls_.command_bytes());
     }
     ++session_rejections_;
     reject_entry(0, {}, machine::session_status::too_many_sessions, respond);
@@ -106,7 +106,7 @@ class command_admission final : synod::detail::command_gate {
     space_.on_answer(id);  // or its bytes would count twice
     // A verdict that is not needed must not serve a later call.
     for (auto const each : commands) group_.disk->take_verdict(each);
-    return space_.admit(group_, id, entries, may_pass, respond, 0, flow == flow_id{});
+    return space_.admit(group_, id, entries, may_pass, respond);
   }
   /// A client without a session has nothing to send with its `session_open`.
   bool exceeds_sessions(payload entries) const noexcept {

@@ -29,12 +29,11 @@ struct history_claim {
   std::string founders = {};  ///< empty if not known yet, and after a hello, which has them
   std::vector<shared_mark> shared = {};  ///< empty after a hello
 
-  // From `history_version` on.
   std::uint64_t generation = 0;   ///< of the sender; see `member_record`
   std::uint64_t applies_for = 0;  ///< 0, or `application::generation`
   bool logs_no_members = false;   ///< the sender leads, and admits empty nodes without a record
   std::string members = {};       ///< the sender's `member_table` as text, if it may be new
-  /// From `schema_version` on: a hash of the address of an applicant that has a log, or 0.
+  /// A hash of the address of an applicant that has a log, or 0.
   std::uint64_t applies_at = 0;
 
   // From `one_history_version` on, and only after a hello.

@@ -185,7 +185,7 @@ class history_guard {
     access_.tell(table_, peer.node);
     collect_marks();
     marks_.connected(peer);
-    members_.connected(peer, table_.protocol_of(peer.node) >= history_version);
+    members_.connected(peer);
     deferred_.erase(peer.node);
     send_claim(peer.node);
     if (compares_rules(peer.node)) rule_.confirm(peer.node);
@@ -193,7 +193,7 @@ class history_guard {
   void receive_claim(node_id from, std::span<std::byte const> bytes) {
     auto claim = decode_claim(bytes);
     if (!claim || is_fenced_) return;
-    if (table_.protocol_of(from) >= history_version) members_.note(from, *claim);
+    members_.note(from, *claim);
     if (is_newcomer() && !expects_this_node(*claim)) {
       deferred_[from] = std::move(*claim);
     } else {
@@ -233,7 +233,7 @@ class history_guard {
       // After a forced recovery the log still has the previous ID.
       bool const is_due = (logged == 0 || logged != cluster_id()) && now >= proposes_next_;
       if (is_due && replica_.core().leadership().leads &&
-          replica_.machine().protocol() >= cluster_id_version &&
+          replica_.machine().protocol() >= oldest_protocol_version &&
           SYNOD_MUTANT(cluster_id_without_confirmation, do_voters_agree_on_disks(), true)) {
         proposes_next_ = now + options_.election_timeout;
         return machine::framed_command(machine::session_cluster_id{
@@ -330,10 +330,7 @@ class history_guard {
       abandon_history(verdict.fences->reason);
     }
     if (!verdict.rejects) return std::nullopt;
-    peer_refusal why = verdict.rejects->reason;
-    if (why.why == hello_refusal::superseded && hello.protocol < history_version)
-      why = refused_for(hello_refusal::another_incarnation, peer.disk, own.seen.back().disk);
-    return why;
+    return verdict.rejects->reason;
   }
   void add_claim(node_evidence& peer, history_claim const& claim) const {
     peer.generation = claim.generation;
@@ -411,7 +408,7 @@ class history_guard {
   }
   /// False if the peer's queue is full.
   bool try_send_claim(node_id to, bool with_members) {
-    if (table_.protocol_of(to) < cluster_id_version) return true;
+    if (table_.protocol_of(to) == 0) return true;  // the next link begins with a claim
     forwarded_request what;
     what.type = forwarded_type::history;
     history_claim claim{history_,      !is_unused(log_),

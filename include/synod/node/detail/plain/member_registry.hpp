@@ -34,7 +34,7 @@ class member_registry {
   /// The log outlives this object.
   member_registry(node_id self, any_log& log) noexcept : self_(self), log_(log) {}
 
-  /// Call it before recovery. `is_supported`: this node's program and core use the table.
+  /// Call it before recovery. `is_supported`: this node's core uses the table.
   error open(bool is_supported, peer_address const& own = {}) {
     // A wildcard says nothing about the listed address.
     if (own.port != 0 && own.host != "0.0.0.0" && own.host != "::") address_ = hash_of(own);
@@ -92,10 +92,7 @@ class member_registry {
     synod::detail::for_each_logged_command(log_, log_.base().index, index,
                                            [this](auto command) { applied(command); });
   }
-  /// `knows_table`: the peer's program does.
-  void connected(peer_identity const& peer, bool knows_table) {
-    peers_[peer.node] = {peer.incarnation, 0, !knows_table};
-  }
+  void connected(peer_identity const& peer) { peers_[peer.node] = {peer.incarnation}; }
   void disconnected(node_id peer) { peers_.erase(peer); }
   void add_to(history_claim& claim) const {
     claim.applies_for = applies_for_;

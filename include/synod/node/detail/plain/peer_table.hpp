@@ -151,9 +151,6 @@ class peer_table final : private link_protocol {
     auto const known = peers_.find(node);
     return known != peers_.end() && !known->second.is_guest ? to_text(links_.address_of(node)) : "";
   }
-  std::string founders_of(node_id node) const {
-    return is_connected(node) ? hello_of(node).from.founders : std::string();
-  }
   std::string about(node_id node) const {
     return is_connected(node) ? printable(hello_of(node).from.about) : std::string();
   }
@@ -256,7 +253,7 @@ class peer_table final : private link_protocol {
     } else if (kind == frame_kind::forwarded && is_open) {
       auto const in = read_forwarded(body);
       if (!in) return unless_newer(link, in.error());
-      detail::notify_forwarded(handler_, link.established, in->what, in->bytes);
+      handler_.on_forwarded(link.established, in->what, in->bytes);
     } else if (kind == frame_kind::hello) {
       return on_hello(link, body);
     } else if (kind == frame_kind::ready && link.stage == link_stage::ready_awaited) {

@@ -4,14 +4,12 @@
 
 #include "synod/base/detail/suspend_macros.inc"
 
-#include <algorithm>
 #include <cstddef>
 #include <span>
 #include <type_traits>
 #include <vector>
 
 #include "synod/base/abi.hpp"
-#include "synod/base/protocol_version.hpp"
 #include "synod/node/call_limits.hpp"
 #include "synod/node/detail/call_adapter.hpp"
 #include "synod/node/detail/client_guard.hpp"
@@ -47,15 +45,20 @@ class querying_member final : public Member {
   void propose_admitted(ticket id, payload entries, flow_id flow) noexcept {
     std::vector<std::byte> adapted;
     bool must_wait = false;
-    with_adapter([&](auto const& adapt) {
-      bool const knows_version = adapt.all_read_whole_calls || adapt.machine.has_agreed();
-      // No call is sent before the first announcement has its response.
-      must_wait = !knows_version && own_calls->first_response_bytes() != 0;
-      // The first announcement in a log comes into force, and would stop an older peer.
-      adapted = !knows_version && has_peer_without_schemas()
-                    ? synod::detail::adapted_entries(entries, synod::detail::without_schemas)
-                    : synod::detail::adapted_entries(entries, adapt, adapt.all_read_whole_calls);
-    });
+    if constexpr (requires { local()->machine().inner().types(); }) {
+      if (local()) {
+        auto const& typed = local()->machine().inner();
+        std::size_t const max_bytes = local()->settings().max_batch_bytes -
+                                      framed_bytes(1 + encoded_size(machine::session_request{}));
+        synod::detail::call_adapter<std::remove_cvref_t<decltype(typed)>> const adapt{calls, typed,
+                                                                                      max_bytes};
+        bool const is_early = awaits_schema();
+        adapted = synod::detail::adapted_entries(entries, [&](auto call) {
+          must_wait = must_wait || (is_early && calls.find(call) != nullptr);
+          return adapt(call);
+        });
+      }
+    }
     if (must_wait) return this->Base::owner_.on_answer(id, refused(refusal::full));
     if (!adapted.empty()) {
       entries = synod::detail::fitting_prefix(
@@ -73,22 +76,17 @@ class querying_member final : public Member {
   /// See `replica::query_until_cancelled`.
   void query(ticket id, std::span<std::byte const> question, flow_id flow = {}) noexcept {
     if (has_read_barrier(question)) return read_barrier(id);
-    auto const adapted = for_any_leader(question);
     if (can_read(id)) local()->query_until_cancelled(id, question, this->now(), flow);
   }
-  /// Linearizable while an older leader may have responded without an index, and while this node
-  /// may have another history than its cluster.
+  /// Linearizable while this node may have another history than its cluster.
   void query_stale(ticket id, std::span<std::byte const> question, log_index min_index,
                    flow_id flow = {}) noexcept {
     if (!can_read(id)) return;
-    using history = typename std::remove_cvref_t<decltype(local()->machine())>::history_access;
-    if (!history::is_in_force(local()->machine()) || !this->takes_part())
-      return query(id, question, flow);
+    if (!this->takes_part()) return query(id, question, flow);
     local()->query_stale(id, question, min_index, this->now(), flow);
   }
   /// For clients that cannot cancel.
   void timed_query(ticket id, std::span<std::byte const> question) noexcept {
-    auto const adapted = for_any_leader(question);
     if (can_read(id)) local()->query(id, question, this->now());
   }
   void read_barrier(ticket id) noexcept {
@@ -98,38 +96,18 @@ class querying_member final : public Member {
     if (this->is_running()) local()->cancel_query(id);
     return true;
   }
-  /// Call this in every turn.
-  void follow_protocol() noexcept {
-    if (local()) local()->set_follower_reads(this->protocol() >= held_queries_version);
+  /// Replicas reject typed commands until a schema is in force. On data that was stored without
+  /// one, that takes an announcement from every member.
+  bool awaits_schema() const noexcept {
+    if constexpr (requires { (*this)->machine().inner().types(); }) {
+      return own_calls->first_response_bytes() != sizeof synod::detail::schema_response &&
+             !synod::detail::schema_of((*this)->machine().inner().agreed().in_force);
+    }
+    return false;
   }
 
  private:
   auto& local() noexcept { return this->Base::replica_; }
-  bool has_peer_without_schemas() const {
-    return std::ranges::any_of(this->nodes(), [this](auto const& each) {
-      return this->is_connected(each.node) && this->protocol_of(each.node) < schema_version;
-    });
-  }
-  void with_adapter([[maybe_unused]] auto const& use) {
-    if constexpr (requires { local()->machine().inner().types(); }) {
-      if (!local()) return;
-      auto const& typed = local()->machine().inner();
-      bool const has_schema =
-          own_calls->first_response_bytes() == sizeof synod::detail::schema_response ||
-          synod::detail::schema_of(typed.agreed().in_force);
-      std::size_t const max_bytes = local()->settings().max_batch_bytes -
-                                    framed_bytes(1 + encoded_size(machine::session_request{}));
-      use(synod::detail::call_adapter<std::remove_cvref_t<decltype(typed)>>{calls, typed,
-                                                                            has_schema, max_bytes});
-    }
-  }
-  /// `question` may refer to the result afterwards.
-  std::vector<std::byte> for_any_leader(std::span<std::byte const>& question) {
-    std::vector<std::byte> adapted;
-    with_adapter([&](auto const& adapt) { adapted = adapt.for_all_nodes(question); });
-    if (!adapted.empty()) question = adapted;
-    return adapted;
-  }
   bool can_read(ticket id) noexcept {
     if (!local()) this->Base::owner_.on_answer(id, refused(refusal::stopped));
     return local().has_value();

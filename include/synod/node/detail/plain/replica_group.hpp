@@ -92,13 +92,11 @@ class replica_group {
 
   sessions make_machine(Machine initial) const {
     machine::session_limits limits = tuning_.limits;
-    // Older nodes have the default built in. Without them, `service_options::max_sessions` applies.
-    if (limits.max_sessions == service_tuning{}.limits.max_sessions)
-      limits.raised_max_sessions = std::uint32_t{1} << 20;
     limits.max_reply_bytes =
         memory_plan{options_.memory_bytes}.kept_response_bytes(limits.max_reply_bytes, 1);
     auto made = sessions::make(limits, std::move(initial));
     if (!made) refuse("limits", made.error().what);
+    sessions::history_access::replay_as_service(*made);
     check_tuning();
     if (synod::detail::disk_of(*made) && !has_disk())
       refuse("data", "a state machine on disk needs a data directory for its log");
@@ -169,7 +167,6 @@ class replica_group {
   /// One turn. Call it after `on_activity`, after adding calls, and at their next deadline.
   void serve(instant at) noexcept {
     node_.begin_turn();
-    node_.follow_protocol();
     turn_.run(node_, state(), calls_, at);
     node_.end_turn();
     node_.is_running() ? admission_.serve() : calls_.set_gate(nullptr);
@@ -177,12 +174,11 @@ class replica_group {
       observer_.on_failure(node_.in_words(node_->stopped()), node_.stop_kind());
     }
   }
-  /// For a remote client, which retries by itself. `is_legacy`: it predates `limits_version`.
-  void propose_for_client(ticket id, payload entries, bool is_legacy = false,
-                          flow_id flow = {}) noexcept {
+  /// For a remote client, which retries by itself.
+  void propose_for_client(ticket id, payload entries, flow_id flow = {}) noexcept {
     if (!has_version()) return observer_.on_answer(id, synod::refused(refusal::full));
     payload const admitted = admission_.admit_remote(
-        id, entries, is_legacy, [&](answer const& what) { observer_.on_answer(id, what); });
+        id, entries, [&](answer const& what) { observer_.on_answer(id, what); });
     if (admitted.entries != 0) node_.propose_admitted(id, admitted, flow);
   }
 
@@ -202,7 +198,12 @@ class replica_group {
       return lacks_rules_text;
     std::string why = node_.group().disk ? node_.group().disk->unready() : "";
     if (why.empty()) why = node_.unready();
-    return why.empty() && is_versioned && !turn_.is_announced() ? "announcing its version" : why;
+    if (!why.empty() || !is_versioned) return why;
+    if (!turn_.is_announced()) return "announcing its version";
+    return node_.is_running() && node_.awaits_schema()
+               ? "waiting until every member has announced its types: start those that are down, "
+                 "or remove them"
+               : "";
   }
   client_calls known_calls() const {
     if constexpr (is_versioned) return calls_in(state().inner().known_versions());
@@ -274,7 +275,7 @@ class replica_group {
       refuse("sessions", "the window must be between 1 and 64, and at most `max_outstanding`");
     if (tuning_.platform.size() > max_platform_bytes)
       refuse("platform", "has more than 24 characters");
-    if (tuning_.sessions.max_sessions == 0) refuse("sessions", "`max_sessions` is zero");
+    if (tuning_.sessions.pool_size == 0) refuse("sessions", "`pool_size` is zero");
     if (tuning_.limits.max_timeout < call_session_timeout)
       refuse("limits", "`max_timeout` is less than a minute");
     if (tuning_.max_call_bytes > peer_options{}.max_frame_bytes / 2)

@@ -18,7 +18,6 @@
 
 #include "synod/base/abi.hpp"
 #include "synod/base/mutant.hpp"
-#include "synod/node/detail/call_adapter.hpp"
 #include "synod/node/detail/frame_lanes.hpp"
 #include "synod/node/detail/plain/client_table.hpp"
 #include "synod/node/detail/read_barrier.hpp"
@@ -85,24 +84,20 @@ class service_client final : public remote_client {
   // --- for `outstanding_calls::send` ---
 
   void propose(ticket id, payload entries, flow_id flow = {}) noexcept {
-    node_version_ >= history_version
-        ? ask(forwarded_type::propose, id, entries, flow)
-        : ask(forwarded_type::propose, id, {for_older_node(entries), entries.entries});
+    ask(forwarded_type::propose, id, entries, flow);
   }
   void query(ticket id, std::span<std::byte const> question, flow_id flow = {}) noexcept {
     if (has_read_barrier(question))
       return query_after_barrier(id, question.subspan(read_barrier_query().size()));
-    ask(forwarded_type::query, id, {question, 0},
-        node_version_ >= history_version ? flow : flow_id{});
+    ask(forwarded_type::query, id, {question, 0}, flow);
   }
   void query_stale(ticket id, std::span<std::byte const> question, log_index min_index,
                    flow_id flow) noexcept {
-    if (node_version_ < history_version) return query(id, question);
     ask(forwarded_type::query, id, {question, 0}, flow, node_id{min_index.value});
   }
   /// Returns false if the connection has no room.
   bool cancel_query(ticket id) noexcept {
-    return link() == nullptr || node_version_ == 0 || send(forwarded_type::cancel_query, id, {});
+    return link() == nullptr || !holds_queries_ || send(forwarded_type::cancel_query, id, {});
   }
 
  private:
@@ -128,13 +123,6 @@ class service_client final : public remote_client {
   }
   void ask(forwarded_type type, ticket id, payload content, flow_id flow = {},
            std::optional<node_id> min_index = {}) noexcept {
-    std::vector<std::byte> trimmed;
-    if (node_version_ < schema_version && link() != nullptr) {
-      auto const trim = [this](auto call) { return synod::detail::trimmed_call(catalog_, call); };
-      trimmed = content.entries == 0 ? trim(content.bytes)
-                                     : synod::detail::adapted_entries(content, trim);
-      if (!trimmed.empty()) content.bytes = trimmed;
-    }
     if (send(type, id, content, flow, min_index)) return;
     calls_.on_answer(id, refused(link() != nullptr ? refusal::overloaded : refusal::not_leader));
   }
@@ -151,25 +139,11 @@ class service_client final : public remote_client {
     ask(forwarded_type::query, {response.number}, {waiting.mapped(), 0});
     return true;
   }
-  /// An older node disconnects a client that sends an entry about limits. As a malformed
-  /// keep-alive, the entry keeps its place in the proposal and gets the response `bad_command`.
-  static std::vector<std::byte> for_older_node(payload entries) {
-    std::vector<std::byte> bytes(entries.bytes.begin(), entries.bytes.end());
-    for (payload_reader each{entries}; !each.done();) {
-      auto const entry = each.next();
-      if (entry.empty() ||
-          static_cast<machine::session_verb>(entry[0]) < machine::session_verb::set_limit)
-        continue;
-      bytes[static_cast<std::size_t>(entry.data() - entries.bytes.data())] =
-          static_cast<std::byte>(machine::session_verb::keep_alive);
-    }
-    return bytes;
-  }
   /// Only a node that is in contact with a quorum and up to date passes the check.
   void check_health(instant now) noexcept {
     if (!calls_.has_held_queries() || now < answered_at_ + seconds(1) || now < next_check_) return;
     next_check_ = now + milliseconds(250);
-    if (node_version_ != 0) send(forwarded_type::read_index, health_check, {});
+    if (holds_queries_) send(forwarded_type::read_index, health_check, {});
   }
   void on_timeout() {
     // That node may be cut off from a majority that has ended the alarm.
@@ -197,7 +171,7 @@ class service_client final : public remote_client {
         if (!ready.get(from.hello.emplace().protocol)) from.hello->protocol = 0;
         if (ready.get(hash) && catalog_.differs_from(hash)) return from.open(), std::nullopt;
       }
-      node_version_ = from.hello->protocol;
+      holds_queries_ = from.hello->protocol != 0;
       current_ = server;
       connected(server, from);
       calls_.set_connection_rejected(false);
@@ -254,8 +228,8 @@ class service_client final : public remote_client {
   std::size_t largest_request_ = 0;  // since it was last idle
   instant answered_at_;              // or when a call ended an idle period
   instant next_check_;
-  std::uint32_t node_version_ = 0;  // from its `ready` frame; 0: it holds no queries
-  bool has_asked_ = false;          // a call was waiting in the last turn
+  bool holds_queries_ = false;  // the node does, by its `ready` frame
+  bool has_asked_ = false;      // a call was waiting in the last turn
   bool is_in_trouble_ = false;
   bool has_met_alarm_ = false;  // on this connection
   alarm_queue::alarm timeout_{host_, [this] { on_timeout(); }};

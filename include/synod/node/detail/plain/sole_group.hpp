@@ -81,11 +81,12 @@ class sole_group final : public hosted_group<sole_group<Member, Core, Machine>, 
   }
   std::vector<node_id> peers() const { return member_.transport_->connected_peers(); }
   bool has_peers() const { return member_.connected() != 0; }
-  bool knows_state_check() const noexcept { return member_.protocol() >= state_check_version; }
+  /// The protocol follows the initial state in the log. Until then, states may differ.
+  bool knows_state_check() const noexcept { return member_.protocol() >= oldest_protocol_version; }
   bool send_check(node_id to, std::span<std::byte const> bytes) {
     forwarded_request what;
     what.type = forwarded_type::state_check;
-    return member_.transport_->protocol_of(to) < state_check_version || transmit(to, what, bytes);
+    return transmit(to, what, bytes);
   }
   bool has_replica_on([[maybe_unused]] node_id node) const noexcept {
     if constexpr (reconfigurable<Core>) {

@@ -37,9 +37,7 @@ class space_exchange {
     what.number = own_.quota;
     what.entries = static_cast<std::uint32_t>(own_.headroom);
     for (node_id const peer : peers.connected_peers()) {
-      if (peers.protocol_of(peer) < limits_version ||
-          (own_ == space_report{} && sent_[peer] == own_))
-        continue;
+      if (own_ == space_report{} && sent_[peer] == own_) continue;
       if (peers.send(peer, what, std::span<std::byte const>{})) {
         sent_[peer] = own_;
       } else {
@@ -49,7 +47,6 @@ class space_exchange {
   }
 
  private:
-  /// A node of protocol 8 forgets a report after ten seconds.
   static constexpr duration interval = seconds(1);
 
   space_report own_;

@@ -94,7 +94,9 @@ class group_sessions : public machine::sessions<group_machine> {
   /// `max_sessions` is not zero.
   group_sessions(group_machine initial, std::uint32_t max_sessions,
                  std::uint32_t kept_bytes = max_group_response_bytes)
-      : base(make({max_sessions, 64, kept_bytes}, std::move(initial)).value()) {}
+      : base(make({max_sessions, 64, kept_bytes}, std::move(initial)).value()) {
+    history_access::replay_stored_log(*this);
+  }
 
   /// The entry that loads a backup also begins its era, so no command runs in between.
   std::size_t apply(log_index index, byte_view command, std::span<std::byte> out) noexcept {

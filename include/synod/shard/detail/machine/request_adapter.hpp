@@ -66,7 +66,7 @@ inline bool must_wait(payload entries, any_typed_machine const* user) {
     return false;
   bool has_call = false;
   auto const note = [&](byte_view) { return has_call = true, byte_string{}; };
-  adapted_entries(entries, [&](byte_view request) { return adapted_request(request, note); }, true);
+  adapted_entries(entries, [&](byte_view request) { return adapted_request(request, note); });
   return has_call;
 }
 
@@ -79,9 +79,9 @@ struct proposal_adapter {
   byte_string operator()(payload entries, any_typed_machine const* user) {
     if (user == nullptr) return {};
     if (known.empty()) known = call_catalog{user->types()};
-    call_adapter<any_typed_machine> const each{known, *user, true, max_call_bytes};
-    return adapted_entries(
-        entries, [&](byte_view request) { return adapted_request(request, each); }, true);
+    call_adapter<any_typed_machine> const each{known, *user, max_call_bytes};
+    return adapted_entries(entries,
+                           [&](byte_view request) { return adapted_request(request, each); });
   }
 };
 

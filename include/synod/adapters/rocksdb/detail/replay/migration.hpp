@@ -21,9 +21,9 @@
 #include <vector>
 
 #include "synod/adapters/rocksdb/detail/disk_edit.hpp"
-#include "synod/adapters/rocksdb/detail/format_1.hpp"
 #include "synod/adapters/rocksdb/detail/loading.hpp"
 #include "synod/adapters/rocksdb/detail/records.hpp"
+#include "synod/adapters/rocksdb/detail/replay/format_1.hpp"
 #include "synod/base/abi.hpp"
 
 namespace synod::inline SYNOD_ABI::adapters::detail {

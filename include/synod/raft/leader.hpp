@@ -1,8 +1,0 @@
-// SPDX-License-Identifier: BSL-1.0
-// Deprecated include path; docs/compatibility.md lists what it provides.
-#pragma once
-
-#include "synod/raft/append.hpp"
-#include "synod/raft/heartbeat.hpp"
-#include "synod/raft/read_index.hpp"
-#include "synod/raft/snapshot.hpp"
