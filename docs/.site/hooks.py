@@ -1,8 +1,7 @@
-"""What mkdocs lacks here: links into the Doxygen reference, redirects, and errors for a forgotten page or anchor.
+"""What mkdocs lacks here: links into the Doxygen reference, and errors for a forgotten page or anchor.
 
 `./dev docs` makes the reference first; its tag file says where each name stands.
 """
-import json
 import logging
 import posixpath
 import re
@@ -12,20 +11,6 @@ from urllib.parse import urlsplit
 
 log = logging.getLogger("mkdocs.hooks")
 places = {}
-
-REDIRECT = """<!doctype html>
-<html lang="en">
-<meta charset="utf-8">
-<title>Moved</title>
-<meta name="robots" content="noindex">
-<script>
-const sections = {sections};
-location.replace(sections[location.hash] || "{target}");
-</script>
-<noscript><meta http-equiv="refresh" content="0; url={target}"></noscript>
-<p>This page has <a href="{target}">moved</a>.</p>
-</html>
-"""
 
 
 def on_pre_build(config):
@@ -74,7 +59,7 @@ def on_page_content(html, page, config, files):
 
 
 def on_post_build(config):
-    """Checks the links between pages, and writes a page at each former address."""
+    """Checks the links between pages."""
     site = Path(config["site_dir"])
     pages = {}
     for source in Path(config["docs_dir"]).rglob("*.md"):
@@ -82,12 +67,6 @@ def on_post_build(config):
         pages[name] = (site / name).read_text(encoding="utf-8")
     anchors = {name: re.findall(r'<h[1-6] id="([^"]+)"', html) for name, html in pages.items()}
     check_anchors(pages, anchors)
-    listed = config["extra"]["redirects"]
-    redirects = {old.replace(".md", ".html"): new.replace(".md", ".html") for old, new in listed.items()}
-    check_redirects(redirects, anchors)
-    for old in redirects:
-        if "#" not in old and old not in pages:
-            (site / old).write_text(redirect_page(old, redirects, anchors), encoding="utf-8")
 
 
 def check_anchors(pages, anchors):
@@ -98,27 +77,3 @@ def check_anchors(pages, anchors):
             target = posixpath.normpath(posixpath.join(posixpath.dirname(name), link.path)) if link.path else name
             if not link.netloc and target in anchors and link.fragment not in anchors[target]:
                 log.error("%s links to %s, which has no such section", name, link.geturl())
-
-
-def check_redirects(redirects, anchors):
-    for old, new in redirects.items():
-        old_page = old.partition("#")[0]
-        page, _, anchor = new.partition("#")
-        if old_page in anchors:
-            log.error("%s is redirected, but the page exists", old)
-        if old_page not in redirects:
-            log.error("%s is redirected, but its page is not", old)
-        if page not in anchors or (anchor and anchor not in anchors[page]):
-            log.error("%s is redirected to %s, which does not exist", old, new)
-
-
-def redirect_page(old, redirects, anchors):
-    def relative(target):
-        return posixpath.relpath(target, posixpath.dirname(old) or ".")
-
-    page = redirects[old].partition("#")[0]
-    sections = {f"#{anchor}": relative(f"{page}#{anchor}") for anchor in anchors.get(page, [])}
-    for section, new in redirects.items():
-        if section.startswith(old + "#"):
-            sections[section.removeprefix(old)] = relative(new)
-    return REDIRECT.format(sections=json.dumps(sections), target=relative(redirects[old]))
