@@ -1,11 +1,14 @@
 // SPDX-License-Identifier: BSL-1.0
 // The directories of a typed service, as earlier releases wrote them.
+#include <atomic>
 #include <cstdint>
 #include <list>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "synod/adapters/files/data_log.hpp"
+#include "synod/admin.hpp"
 #include "synod/service.hpp"
 #include "synod/service/detail/forced_entries.hpp"
 #include "tests/compatibility/fixtures/inventory.hpp"
@@ -74,6 +77,11 @@ TEST_CASE("on a log without a schema, commands wait until every member has start
              "=127.0.0.1:" + std::to_string(synod::test::free_port());
   }
   auto const announcement = synod::test::without_schemas(typed::announcement({1}, {{1}, {2}, {3}}));
+  std::string const reason = "commands wait for node 3";
+  std::atomic<int> reports = 0;
+  auto const count_reports = [&](std::string_view line) {
+    if (line.find(reason) != std::string_view::npos) ++reports;
+  };
   std::list<synod::service<::fixture::inventory>> nodes;
   auto const start = [&](std::uint64_t id) {
     std::string const data = here / ("node-" + std::to_string(id));
@@ -91,13 +99,18 @@ TEST_CASE("on a log without a schema, commands wait until every member has start
                                               .peers = peers,
                                               .data = data,
                                               .call_timeout = synod::test::hang_guard(),
-                                              .events = {}});
+                                              .events = count_reports});
   };
   start(1);
   start(2);
   CHECK(nodes.front().call(::fixture::deliveries_of{"bolt"}).value().empty());
   CHECK(nodes.front().within(synod::milliseconds(500)).call(delivery{"bolt", 1, {}}).status() ==
         synod::call_status::timed_out);
+  CHECK(synod::test::eventually([&] { return reports == 2; }));
+  synod::admin first{{.servers = peers.substr(2, peers.find(',') - 2), .events = {}}};
+  auto const status = first.status().value();
+  CHECK(status.problem.starts_with(reason));
+  CHECK_FALSE(status.is_stale);
   start(3);
   CHECK(nodes.front().call(delivery{"bolt", 2, {}}).value() == 2);
 }

@@ -111,8 +111,9 @@ TEST_CASE_METHOD(tls_files, "PEM is read as editors save it") {
 TEST_CASE_METHOD(tls_files, "a concatenated bundle keeps every authority") {
   std::string const own = load(ca.file());
   std::string const expired = load(authority{here, "old", {nullptr, -7200, -60}}.file());
-  for (std::string const& bundle :
-       {expired + "\xef\xbb\xbf" + own, expired.substr(0, expired.size() - 1) + own}) {
+  std::string const with_mark = expired + "\xef\xbb\xbf" + own;
+  std::string const without_line_ending = expired.substr(0, expired.size() - 1) + own;
+  for (std::string const& bundle : {with_mark, without_line_ending}) {
     save(files.authorities, bundle);
     CHECK(start().empty());
   }

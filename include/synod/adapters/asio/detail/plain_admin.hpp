@@ -58,7 +58,7 @@ class plain_admin final : public admin_backend,
     auto now = ask<node_status>(read_node_status{});
     if (!now) return now.status();
     bool is_stale = true;
-    if (now->unready.empty() || has_other_servers_) {
+    if (now->unready.empty() || now->leader != 0 || has_other_servers_) {
       auto confirmed = confirmed_status(std::min(timeout_, confirmation_timeout));
       is_stale = !confirmed;
       if (confirmed) now = std::move(confirmed);

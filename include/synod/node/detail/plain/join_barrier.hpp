@@ -23,8 +23,9 @@ inline constexpr std::string_view joined_at_note = "joined at";
 
 inline log_position parse_join_position(std::string_view text) noexcept {
   log_position at;
-  char const* const end = text.data() + text.size();
-  char const* const space = std::from_chars(text.data(), end, at.index.value).ptr;
+  char const* const first = text.data();
+  char const* const end = first + text.size();
+  char const* const space = std::from_chars(first, end, at.index.value).ptr;
   if (space != end) std::from_chars(space + 1, end, at.ballot.value);
   return at;
 }

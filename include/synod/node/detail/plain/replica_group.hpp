@@ -170,6 +170,7 @@ class replica_group {
     turn_.run(node_, state(), calls_, at);
     node_.end_turn();
     node_.is_running() ? admission_.serve() : calls_.set_gate(nullptr);
+    if (!has_reported_obstacle_ && awaits_schema()) report_schema_obstacle();
     if (!node_.is_running() && !std::exchange(has_failed_, true)) {
       observer_.on_failure(node_.in_words(node_->stopped()), node_.stop_kind());
     }
@@ -200,10 +201,7 @@ class replica_group {
     if (why.empty()) why = node_.unready();
     if (!why.empty() || !is_versioned) return why;
     if (!turn_.is_announced()) return "announcing its version";
-    return node_.is_running() && node_.awaits_schema()
-               ? "waiting until every member has announced its types: start those that are down, "
-                 "or remove them"
-               : "";
+    return schema_obstacle();
   }
   client_calls known_calls() const {
     if constexpr (is_versioned) return calls_in(state().inner().known_versions());
@@ -303,6 +301,30 @@ class replica_group {
     if constexpr (is_versioned) return state().inner().has_agreed();
     return true;
   }
+  bool awaits_schema() const noexcept {
+    return node_.is_running() && node_.awaits_schema() && turn_.is_announced();
+  }
+  /// Why this node holds commands; empty if it does not.
+  std::string schema_obstacle() const {
+    if constexpr (is_versioned) {
+      if (!awaits_schema()) return {};
+      for (peer_location const& member : node_.nodes()) {
+        bool has_announced = member.node == self();
+        for (auto const& each : state().inner().agreed().heard)
+          has_announced |= each.node == member.node && synod::detail::schema_of(each.known);
+        if (has_announced) continue;
+        return "commands wait for node " + std::to_string(member.node.value) +
+               ", because the stored format changes once all nodes have started; start or remove "
+               "that node";
+      }
+    }
+    return {};
+  }
+  void report_schema_obstacle() {
+    std::string const why = schema_obstacle();
+    has_reported_obstacle_ = !why.empty();
+    if (has_reported_obstacle_) inform(why);
+  }
   /// A newcomer that has this program could not execute them. Only at the first start after a call
   /// was retired: followers that are behind get a snapshot then.
   void drop_retired_commands() {
@@ -325,6 +347,7 @@ class replica_group {
                                                                  calls_, options_.max_sessions};
   group_turn turn_{self(), seconds(1)};
   bool has_failed_ = false;
+  bool has_reported_obstacle_ = false;
 };
 
 }  // namespace synod::inline SYNOD_ABI::adapters::detail
