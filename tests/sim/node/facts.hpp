@@ -28,6 +28,7 @@ struct disk_record {
   std::shared_ptr<file_disk> store;
   chain_database database;  ///< of a machine on disk
   bool replaces_wiped = false;
+  bool reuses_removed_id = false;
   bool forgot_join = false;
   bool joins = false;
   bool has_joined = false;

@@ -232,7 +232,7 @@ class identity_oracle final : public wire_tap {
   /// A stray that nobody has admitted cannot be part of a history, and may stop only itself.
   bool may_be_fenced(disk_record const& disk) const {
     if (disk.is_reverted || (disk.replaces_wiped && !disk.joins)) return true;
-    if (disk.replaces_wiped && has_joined_strays(disk)) return true;
+    if ((disk.replaces_wiped || disk.reuses_removed_id) && has_joined_strays(disk)) return true;
     return disk.cluster_id == 0 && (disk.is_stray() || facts_.has_admitted_stray);
   }
   /// Its cluster was founded by nodes that forgot `--join`, beside the original one.

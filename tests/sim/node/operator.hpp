@@ -97,7 +97,7 @@ class group_operator {
       if (old == nullptr || !old->is_removed || !old->is_innocent()) continue;
       record(id, "change: a removed ID joins again");
       group_.stop(id, ending::killed);
-      group_.install(id, all_nodes(), true);
+      group_.install(id, all_nodes(), true).disk->reuses_removed_id = true;
       group_.start(id);
       reused.push_back(id);
       if (group_.slots[id].is_up())
