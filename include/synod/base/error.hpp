@@ -26,6 +26,7 @@ enum class errc : std::uint8_t {
   broken_invariant,  ///< a core found itself in a state that its rules exclude
   removed,           ///< the node belongs to its group no more
   misuse,            ///< the program broke a contract: only contract handlers see it
+  refused,           ///< a core cannot take the request in its present state
 };
 
 constexpr char const* name_of(errc code) noexcept {
@@ -43,7 +44,8 @@ constexpr char const* name_of(errc code) noexcept {
                                    "write_failed",
                                    "broken_invariant",
                                    "removed",
-                                   "misuse"};
+                                   "misuse",
+                                   "refused"};
   return names[static_cast<int>(code)];
 }
 

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <concepts>
+#include <cstddef>
 #include <cstdint>
 #include <optional>
 
@@ -43,7 +44,8 @@ constexpr char const* name_of(refusal reason) noexcept {
 
 /// A client's question: from which index on may a machine answer, so that the answer shows all that
 /// was done before it was asked? Answered by `read_ready(ticket, index)`, once a quorum has
-/// confirmed the leader after the question came, or by `read_failed(ticket, why, leader)`.
+/// confirmed the leader after the question came, or by `read_failed(ticket, why, leader)`. Any
+/// number of reads can wait if their tickets come from a counter.
 struct read_index {
   ticket id;
 };
@@ -52,7 +54,7 @@ struct read_index {
 enum class leave_joint : std::uint8_t {
   automatically,
   /// By a later `change_members` without changes. It is entered at once, so new voters must be
-  /// learners that have caught up. Voters may become learners this way.
+  /// learners that have caught up.
   explicitly,
 };
 constexpr leave_joint last_value(leave_joint) noexcept { return leave_joint::explicitly; }
@@ -70,6 +72,7 @@ using change_members = basic_change_members<max_group_size>;
 /// `leadership()`.
 struct transfer_leadership {
   node_id to;
+  std::optional<ticket> id = {};  ///< if set, the host is told when the transfer cannot start
 };
 
 /// Starts an election without waiting for the time-out. Nodes that hear a leader still reject it:
@@ -137,9 +140,29 @@ concept vetoes_commits = requires(Host& host) {
   { host.may_commit() } -> std::convertible_to<bool>;
 };
 template <class Host>
+concept takes_refusal_reasons = requires(Host& host, std::optional<node_id> leader, error why) {
+  host.refused(ticket{}, refusal{}, leader, why);
+};
+template <class Host>
+concept takes_read_reasons = requires(Host& host, std::optional<node_id> leader, error why) {
+  host.read_failed(ticket{}, refusal{}, leader, why);
+};
+template <class Host>
+concept hears_leader_changes =
+    requires(Host& host, leadership const& now) { host.leader_changed(now); };
+template <class Host, std::size_t N>
+concept hears_members =
+    requires(Host& host, basic_configuration<N> const& now) { host.members_changed(now, true); };
+template <class Host>
+concept hears_drops = requires(Host& host, error why) { host.message_dropped(node_id{}, why); };
+
+template <class Host, std::size_t N>
 inline constexpr host_hook::id wrong_optional_host_hook =
     first_wrong(SYNOD_MISTYPED(host_hook, Host, may_campaign, vetoes_campaigns<Host>),
-                SYNOD_MISTYPED(host_hook, Host, may_commit, vetoes_commits<Host>));
+                SYNOD_MISTYPED(host_hook, Host, may_commit, vetoes_commits<Host>),
+                SYNOD_MISTYPED(host_hook, Host, leader_changed, hears_leader_changes<Host>),
+                SYNOD_MISTYPED(host_hook, Host, members_changed, (hears_members<Host, N>)),
+                SYNOD_MISTYPED(host_hook, Host, message_dropped, hears_drops<Host>));
 
 }  // namespace detail
 
@@ -147,12 +170,16 @@ inline constexpr host_hook::id wrong_optional_host_hook =
 /// say what became of a request. `appended(ticket, position)` gives the position of the first of
 /// the entries, and the core forgets the ticket; `refused(ticket, why, leader)` ends it.
 template <class Host, class Core>
-concept log_host = effect_sink<Host, Core> &&
-                   requires(Host& host, ticket t, refusal y, std::optional<node_id> leader) {
-                     { host.storage() } noexcept -> std::same_as<typename Core::storage const&>;
-                     requires detail::has_appended<Host>;
-                     { host.refused(t, y, leader) } noexcept;
-                   } && detail::wrong_optional_host_hook<Host> == detail::host_hook::none;
+concept log_host =
+    effect_sink<Host, Core> &&
+    requires(Host& host, ticket t, refusal y, std::optional<node_id> leader) {
+      { host.storage() } noexcept -> std::same_as<typename Core::storage const&>;
+      requires detail::has_appended<Host>;
+      requires detail::takes_refusal_reasons<Host> || requires {
+        { host.refused(t, y, leader) } noexcept;
+      };
+    } &&
+    detail::wrong_optional_host_hook<Host, member_capacity_of<Core>> == detail::host_hook::none;
 
 /// A storage that keeps a snapshot: `snapshot()` is the newest durable one, or the one that a write
 /// issued last installs; empty where there is none.
@@ -168,7 +195,9 @@ template <class Host>
 concept read_host =
     requires(Host& host, ticket t, log_index i, refusal y, std::optional<node_id> leader) {
       { host.read_ready(t, i) } noexcept;
-      { host.read_failed(t, y, leader) } noexcept;
+      requires detail::takes_read_reasons<Host> || requires {
+        { host.read_failed(t, y, leader) } noexcept;
+      };
     };
 
 /// A core that agrees on a log: `decided(upto)` says that every entry up to that index is

@@ -7,6 +7,7 @@
 #include "synod/base/abi.hpp"
 #include "synod/base/ids.hpp"
 #include "synod/base/mutant.hpp"
+#include "synod/base/time.hpp"
 
 namespace synod::inline SYNOD_ABI {
 
@@ -20,6 +21,19 @@ constexpr char const* name_of(replication_state how) noexcept {
   return names[static_cast<int>(how)];
 }
 
+/// What a leader knows about another member.
+struct follower_status {
+  node_id node;
+  replication_state state = replication_state::probe;
+  log_index match_index;             ///< the last entry known to be durable there
+  log_index next_index;              ///< the next entry to send; 0 during a snapshot transfer
+  std::uint64_t snapshot_bytes = 0;  ///< how much of the snapshot it has acknowledged
+  instant last_contact;              ///< its last reply; before that, the election or its addition
+  bool has_replied = false;          ///< to this leader, with no `connection_lost` since
+
+  friend constexpr bool operator==(follower_status const&, follower_status const&) = default;
+};
+
 /// Invariant: match_index < next_index, except in `snapshot`, where `next_index` counts the
 /// snapshot bytes that the follower has received. In `replicate`, entries (match_index, next_index)
 /// are in flight. There is no separate in-flight counter, which could drift.
@@ -27,16 +41,16 @@ struct progress {
   log_index match_index;    ///< the last entry known to be durable on the follower
   log_index next_index{1};  ///< the next entry to send
   synod::replication_state state = replication_state::probe;
-  bool probe_sent = false;         ///< a probe is outstanding; only a heartbeat sends another
-  std::uint8_t confirmed = 0;      ///< number of pending reads the follower confirmed, oldest first
   std::uint8_t chunk_elapsed = 0;  ///< heartbeats since a chunk of a snapshot was sent
   std::uint8_t chunk_timeout = 5;  ///< heartbeats until an unanswered chunk is presumed lost
-  bool has_replied = false;        ///< replied to this leader, with no disconnect since
-  bool is_lagging = false;         ///< its last reply said that it cannot apply new entries yet
+  bool probe_sent : 1 = false;     ///< a probe is outstanding; only a heartbeat sends another
+  bool has_replied : 1 = false;    ///< replied to this leader, with no disconnect since
+  bool is_lagging : 1 = false;     ///< its last reply said that it cannot apply new entries yet
+  bool confirms_followers : 1 = false;  ///< it has confirmed the round for the followers' reads
+  std::uint32_t confirmed = 0;     ///< number of pending reads the follower confirmed, oldest first
+  std::uint64_t read_request = 0;  ///< the number of its `read_index` request that waits, or 0
 
-  static constexpr progress after(log_index last) noexcept {
-    return {{}, next(last), replication_state::probe, false, 0, 0, 5, false, false};
-  }
+  static constexpr progress after(log_index last) noexcept { return {{}, next(last)}; }
 
   constexpr std::uint64_t in_flight() const noexcept {
     return next_index.value - match_index.value - 1;

@@ -116,7 +116,15 @@ std::optional<next_change> change_toward(node_list const& wanted,
     if (find_node(wanted, one.node) != nullptr || one.retiring) continue;
     first.changes.insert(first.changes.begin(), {one.node, role_change::removed});  // makes room
   }
-  if (!first.changes.empty()) return first;
+  if (!first.changes.empty()) {
+    // The list does not say who leaves for whom, so this continues the change that is under way.
+    for (group_member const& one : now.members) {
+      peer_location const* const listed = one.joining ? find_node(wanted, one.node) : nullptr;
+      if (listed != nullptr && !listed->learner)
+        first.changes.push_back({one.node, role_change::voter});
+    }
+    return first;
+  }
   if (last.changes.empty() || now.awaits_anybody()) return std::nullopt;
   return last;
 }

@@ -31,10 +31,10 @@ struct group_member {
   bool incoming = false;      ///< a voter; if joint, one of the new voters
   bool outgoing = false;      ///< if joint, one of the old voters
   bool learner = false;       ///< receives the log but does not vote
-  bool learner_next = false;  ///< will be a learner when the old configuration is left
+  bool learner_next = false;  ///< will be a learner once it has lost its vote
   bool witness = false;       ///< votes and stores no payload
   bool joining = false;       ///< a learner that is promoted once it has caught up
-  bool retiring = false;      ///< a voter that is removed when `joining` members are promoted
+  bool retiring = false;      ///< a voter that loses its vote when `joining` members are promoted
 
   constexpr bool votes() const noexcept { return incoming || outgoing; }
   /// Returns the flags as bits, in declaration order from the lowest bit: for stored formats
@@ -169,11 +169,10 @@ struct basic_membership {
   }
 
   /// Returns the first configuration of a multi-step change; `following` returns the later ones. A
-  /// new voter is first a `joining` learner, until it has caught up. A voter to be removed keeps
-  /// its vote until then, and stays if all joining members are removed before their promotion.
-  /// Without joining members the result is joint or, if no voter changes, already final.
-  /// Errors: those of `entered`; `bad_input` if a voter is demoted to learner or a witness is
-  /// added (use `entered` for those).
+  /// new voter is first a `joining` learner, until it has caught up. A voter to be removed or
+  /// demoted keeps its vote until then, and for good if all joining members are removed before
+  /// their promotion. Without joining members the result is joint or, if no voter changes, already
+  /// final. Errors: those of `entered`; `bad_input` if a witness is added (use `entered` for that).
   constexpr result<basic_membership> toward(
       std::span<membership_change const> changes) const noexcept {
     if (is_joint()) return error{errc::bad_input, "membership: joint already", 0};
@@ -261,7 +260,8 @@ struct basic_membership {
       }
       bool const nothing = !one.votes() && !one.learner;
       bool const learns_and_votes = one.learner && (one.votes() || one.learner_next);
-      bool const learns_without_leaving = one.learner_next && (one.incoming || !one.outgoing);
+      bool const learns_without_leaving =
+          one.learner_next && !one.retiring && (one.incoming || !one.outgoing);
       bool const idle_witness = one.witness && (!one.votes() || one.learner_next);
       bool const no_plan = (one.joining && (joint || !one.learner)) ||
                            (one.retiring && (joint || !one.incoming || !awaits_anybody()));
@@ -401,10 +401,8 @@ struct basic_membership {
   constexpr error plan(membership_change change, std::size_t place) noexcept {
     group_member* one = const_cast<group_member*>(find(change.node));
     bool const comes = change.role == role_change::voter || change.role == role_change::learner;
-    if (change.role == role_change::witness ||
-        (one != nullptr && one->votes() && change.role == role_change::learner)) {
-      return {errc::bad_input, "membership: a voter cannot become that; remove it first", place};
-    }
+    if (change.role == role_change::witness)
+      return {errc::bad_input, "membership: a witness cannot be added this way", place};
     if (one == nullptr && comes) {
       one = insert(change.node);
       if (one == nullptr) return full(place);
@@ -413,17 +411,18 @@ struct basic_membership {
     if (one == nullptr || change.role == role_change::updated) return {};
     if (change.role == role_change::removed && one->learner) return erase(one), error{};
     one->joining = one->learner && change.role == role_change::voter;
-    one->retiring = change.role == role_change::removed;
+    one->learner_next = one->votes() && change.role == role_change::learner;
+    one->retiring = one->learner_next || change.role == role_change::removed;
     return {};
   }
   // Called if all joining members are removed before their promotion: retiring voters then stay,
-  // unless their removal is requested again.
+  // unless `changes` name them again.
   constexpr void keep_who_retired_for_them(std::span<membership_change const> changes) noexcept {
     for (group_member& one : members) {
-      one.retiring = false;
-      for (membership_change const& change : changes) {
-        one.retiring |= change.node == one.node && change.role == role_change::removed;
-      }
+      bool is_named = false;
+      for (membership_change const& change : changes)
+        is_named |= change.node == one.node && change.role != role_change::updated;
+      if (!is_named) one.retiring = one.learner_next = false;
     }
   }
   // Applies all planned changes; the result is joint if any voter changes.
@@ -431,7 +430,9 @@ struct basic_membership {
     fixed_vector<membership_change, Capacity> changes;
     for (group_member const& one : members) {
       if (one.joining) changes.push_back({one.node, role_change::voter});
-      if (one.retiring) changes.push_back({one.node, role_change::removed});
+      if (one.retiring)
+        changes.push_back(
+            {one.node, one.learner_next ? role_change::learner : role_change::removed});
     }
     if (changes.empty()) return *this;
     return entered({changes.begin(), changes.size()}, true);

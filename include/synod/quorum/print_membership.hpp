@@ -34,7 +34,7 @@ Stream& operator<<(Stream& out, basic_membership<Capacity> const& group) {
   list(", learners",
        [](auto const& one) { return (one.learner && !one.joining) || one.learner_next; });
   list(", joining", [](auto const& one) { return one.joining; });
-  list(", leaving", [](auto const& one) { return one.retiring; });
+  list(", leaving", [](auto const& one) { return one.retiring && !one.learner_next; });
   return out;
 }
 

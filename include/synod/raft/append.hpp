@@ -161,7 +161,38 @@ inline void replicate_to_all(auto& node) noexcept {
   node.for_each_peer([&](std::size_t place) { replicate_to(node, place); });
 }
 
+/// For `options::broadcasts_commits`. A follower that has not been sent the committed entries yet
+/// gets the commit index with them.
+SYNOD_NOINLINE void broadcast_commit(auto& node) noexcept {
+  auto const& s = node.state;
+  node.for_each_peer([&](std::size_t place) {
+    progress const& peer = s.peers[place];
+    if (peer.state != replication_state::replicate || peer.next_index <= s.commit) return;
+    node.send(node.peer(place), node.needs_nothing(), message_type::append, [&](auto& notice) {
+      notice.yes = true;
+      notice.position = {s.commit, s.term};
+      notice.commit = s.commit;
+      s.quorums.add_hashes(notice);
+    });
+  });
+}
+/// Called when a leader's commit index has advanced.
+SYNOD_ALWAYS_INLINE inline void announce_commit(auto& node) noexcept {
+  if (node.state.options.broadcasts_commits) broadcast_commit(node);
+  node.host.decided(node.state.commit);
+}
+
 // --- receiving the request ---
+
+/// The leader has committed the entry `at`. A node that has it shares the leader's log up to there.
+SYNOD_NOINLINE void learn_commit(auto& node, log_position at) noexcept {
+  auto& s = node.state;
+  if (at.index <= s.commit) return;
+  if (!SYNOD_MUTANT(commits_another_entry, node.log().holds(at), at.index <= s.log.last_index()))
+    return;
+  s.commit = at.index;
+  node.host.decided(s.commit);
+}
 
 /// The result of comparing an append with a follower's log.
 struct verification {
@@ -272,6 +303,10 @@ SYNOD_NOINLINE void handle_append(auto& node, node_id from, auto const& request)
     return node.stop(
         {errc::bad_option, "raft: the leader has another quorum rule than this node", from.value});
   }
+  if (request.yes) [[unlikely]] {
+    node.write_term_if_new();
+    return learn_commit(node, request.position);
+  }
   verification v = verify(s, node.log(), request);
   if (!v.matches) [[unlikely]] {
     node.write_term_if_new();
@@ -331,7 +366,7 @@ inline void handle_append_reply(auto& node, std::size_t place, auto const& reply
     bool const rose = may_commit(node.host) && advance_commit(s, match);
     if (SYNOD_MUTANT(Z06, false, match == s.term_start)) peer.sent(s.log.last_index());
     replicate_to(node, place);
-    if (rose) node.host.decided(s.commit);
+    if (rose) announce_commit(node);
   }
 }
 

@@ -6,11 +6,11 @@
 // events. The data types are defined in with.hpp (`Config`), options.hpp, hard_state.hpp,
 // message.hpp, quorums.hpp, state.hpp, step_context.hpp and consensus/progress.hpp; the rules, to
 // be read in this order, in failover.hpp, role.hpp, lease.hpp, removal.hpp, snapshot.hpp,
-// append.hpp, vote.hpp, read_index.hpp, transfer.hpp, members.hpp (after quorum/membership.hpp) and
-// heartbeat.hpp. Startup is in recovery.hpp; invariants.hpp, print.hpp and description.hpp only
-// inspect a state or a message. An event's effects are emitted in the order of docs/contract.md: a
-// write, answers to requests, messages, decisions (a new commit index). Words are explained in
-// docs/glossary.md.
+// append.hpp, vote.hpp, read_index.hpp, follower_read.hpp, transfer.hpp, members.hpp (after
+// quorum/membership.hpp), heartbeat.hpp and admission.hpp. Startup is in recovery.hpp; reports.hpp,
+// invariants.hpp, print.hpp and description.hpp only inspect a state or a message. An event's
+// effects are emitted in the order of docs/contract.md: a write, answers to requests, messages,
+// decisions (a new commit index), reports. Words are explained in docs/glossary.md.
 //
 // `SYNOD_MUTANT(name, a, b)` is `a`; `b` is a known wrong rule, which the tests must notice. A name
 // such as R01, Z04 or OM03 is only the label by which tests/CMakeLists.txt picks it.
@@ -41,8 +41,10 @@
 #include "synod/consensus/log_protocol.hpp"
 #include "synod/consensus/protocol.hpp"
 #include "synod/quorum/system.hpp"
+#include "synod/raft/admission.hpp"
 #include "synod/raft/append.hpp"
 #include "synod/raft/detail/host_checks.hpp"
+#include "synod/raft/follower_read.hpp"
 #include "synod/raft/hard_state.hpp"
 #include "synod/raft/heartbeat.hpp"
 #include "synod/raft/invariants.hpp"
@@ -53,6 +55,7 @@
 #include "synod/raft/read_index.hpp"
 #include "synod/raft/recovery.hpp"
 #include "synod/raft/removal.hpp"
+#include "synod/raft/reports.hpp"
 #include "synod/raft/role.hpp"
 #include "synod/raft/snapshot.hpp"
 #include "synod/raft/state.hpp"
@@ -93,6 +96,8 @@ class core {
   using request = propose;
   /// The protocol's name. All nodes of a group must run the same protocol.
   static constexpr char const* name = elections::name;
+  /// Reads end in the order of their arrival, unless they are rejected at once.
+  using synod_orders_reads = void;
   template <class Base>
   using as_temporary = detail::temporary_core<Base>;
 
@@ -127,8 +132,12 @@ class core {
   /// with 64 writes not yet on disk (`writes.full()`) waits for another time-out instead.
   template <log_host<core> Host>
   SYNOD_NOINLINE void step(timer_expired, instant now, Host& host) noexcept {
-    if (!is_running() || now < *s_.deadline) return;
+    if (!is_running()) return;
     step_context<Config, Host> node{s_, host, now};
+    // An election that is due stays so, because a step must write before it answers requests.
+    if (waits_for_read_index()) return retry_follower_reads(node);
+    if (now < *s_.deadline) return;
+    [[maybe_unused]] auto const report = detail::report_changes(s_, host);
     if (s_.role == role::leader) {
       send_heartbeats(node);
     } else if (may_campaign(node)) {
@@ -142,6 +151,7 @@ class core {
 
   template <log_host<core> Host>
   void step(campaign_now, instant now, Host& host) noexcept {
+    [[maybe_unused]] auto const report = detail::report_changes(s_, host);
     step_context<Config, Host> node{s_, host, now};
     if (is_running() && !leads() && may_campaign(node)) elections_.begin(node);
   }
@@ -161,20 +171,27 @@ class core {
     if (!is_running()) [[unlikely]]
       return;
     auto const& read = messages::read(event.message);
-    if (!read || event.from == s_.options.self) [[unlikely]]
-      return;
+    auto const drop = [&](errc code, char const* what) {
+      detail::report_drop(host, event.from, {code, what});
+    };
+    if (!read) [[unlikely]]
+      return drop(errc::unknown, "raft: the message policy cannot read the message");
+    if (event.from == s_.options.self) [[unlikely]]
+      return drop(errc::duplicate, "raft: the sender has this node's ID");
     own_message const& f = *read;
     if (!plausible(f, event.entries, event.bytes, elections::entries_also_in)) [[unlikely]] {
       if (!detail::needs_no_omitted_field(f, event.entries, event.bytes, elections::entries_also_in,
                                           snapshot_reader<storage>))
-        return;
+        return drop(errc::refused, "raft: the message is malformed, or does not match its payload");
     }
+    [[maybe_unused]] auto const report = detail::report_changes(s_, host);
     step_context<Config, Host> node{s_, host, now};
     bool const asks = f.type == message_type::vote || f.type == message_type::pre_vote;
     if (asks && !is_by_transfer(f) && in_lease(node)) return reject_vote(node, event.from, f);
-    if (!snapshot_reader<storage> && f.type == message_type::snapshot) return;
+    if (!snapshot_reader<storage> && f.type == message_type::snapshot)
+      return drop(errc::refused, "raft: the storage cannot install a snapshot");
     if (s_.writes.full() && (f.term > s_.term || needs_write(f.type))) [[unlikely]]
-      return;
+      return detail::report_drop(host, event.from, detail::too_many_writes.why);
     if (f.term > s_.term && !names_next_term(f)) [[unlikely]]
       enter_term(node, f.term);
     if (f.type == message_type::append) return handle_append(node, event.from, f);
@@ -187,13 +204,13 @@ class core {
   template <log_host<core> Host>
   void step(persisted const& event, instant now, Host& host) noexcept {
     if (!is_running() || !s_.writes.persisted(event.done)) return;
+    [[maybe_unused]] auto const report = detail::report_changes(s_, host);
     // Completed writes make more entries durable.
     bool const rose = s_.on_disk.advance_to(s_.writes.upto(), s_.writes.latest().life);
     if (s_.role == role::leader) {
       s_.last_contact[s_.own_place()] = now;
-      if (rose && may_commit(host) && advance_commit(s_, s_.on_disk.last()))
-        host.decided(s_.commit);
       step_context<Config, Host> node{s_, host, now};
+      if (rose && may_commit(host) && advance_commit(s_, s_.on_disk.last())) announce_commit(node);
       schedule_change(node);
     } else if (s_.role == role::candidate && s_.term_is_durable() && !s_.writes.full()) {
       step_context<Config, Host> node{s_, host, now};
@@ -215,7 +232,8 @@ class core {
   /// group. A leader does not count the disconnected node as live for a membership change until
   /// that node replies again.
   template <log_host<core> Host>
-  void step(connection_lost const& event, instant now, Host&) noexcept {
+  void step(connection_lost const& event, instant now, Host& host) noexcept {
+    [[maybe_unused]] auto const report = detail::report_changes(s_, host);
     std::size_t const place = s_.in_force.who.place_of(event.with);
     if (leads() && place < s_.member_count()) s_.peers[place].has_replied = false;
     if constexpr (Config::pre_vote) {
@@ -229,9 +247,9 @@ class core {
   template <log_host<core> Host>
   void step(propose const& proposal, instant now, Host& host) noexcept {
     SYNOD_EXPECTS(proposal.count != 0, "raft: a proposal of no entries");
-    if (auto const reason = refusal_of(proposal)) {
-      return host.refused(proposal.id, *reason, whom_to_ask(*reason));
-    }
+    expect_started();
+    if (auto const* const no = detail::rejection_of(s_, proposal))
+      return refuse(host, proposal.id, *no);
     step_context<Config, Host> node{s_, host, now};
     log_position const first{next(s_.log.last_index()), s_.term};
     node.append({first, {s_.log.last_index().value + proposal.count}, entry_kind::payload});
@@ -240,20 +258,15 @@ class core {
   }
 
   /// A leader begins a membership change; it or a later leader completes it (members.hpp). If
-  /// newcomers of an earlier change are still catching up, the two changes are merged. Refusals:
-  /// - `full`: the current configuration is uncommitted, or joint and the change does not leave it;
-  ///   no entry of this term is committed yet; or 64 writes are outstanding;
-  /// - `no_quorum`: the future voters have not replied recently or have not caught up;
-  /// - `impossible`: `first_configuration` fails, or the new quorums would not be safe.
+  /// newcomers of an earlier change are still catching up, the two changes are merged.
   template <log_host<core> Host>
     requires changes_members
   void step(basic_change_members<member_capacity> const& asked, instant now, Host& host) noexcept {
+    expect_started();
     auto const next = first_configuration(s_.in_force.who, asked);
-    auto reason = refusal_of(next ? *next : s_.in_force.who, now);
-    if (!reason && !next) {
-      reason = s_.in_force.who.is_joint() ? refusal::full : refusal::impossible;
-    }
-    if (reason) return host.refused(asked.id, *reason, whom_to_ask(*reason));
+    if (auto const no = detail::rejection_of(s_, asked, next, checked<Config>::elections_meet, now))
+      return refuse(host, asked.id, *no);
+    [[maybe_unused]] auto const report = detail::report_changes(s_, host);
     step_context<Config, Host> node{s_, host, now};
     configure(node, *next);
     host.appended(asked.id, s_.in_force.at);
@@ -264,24 +277,24 @@ class core {
   /// responsive voter with the longest log.
   template <log_host<core> Host>
     requires changes_members
-  void step(transfer_leadership const& order, instant now, Host&) noexcept {
-    if (!is_running() || s_.role != role::leader || s_.successor != node_id{}) return;
-    group_member const* const member = s_.in_force.who.find(order.to);
-    bool const may_lead = order.to != s_.options.self && member != nullptr && member->incoming;
-    if (may_lead || order.to == node_id{}) start_transfer(s_, order.to, now);
-    if (s_.successor != node_id{}) heartbeat_at_once(s_, now);
+  void step(transfer_leadership const& order, instant now, Host& host) noexcept {
+    expect_started();
+    auto const no = detail::try_transfer(s_, order.to, now);
+    if (no && order.id) refuse(host, *order.id, *no);
   }
 
-  /// A leader reports the read index once a quorum has confirmed that it was still leader when the
-  /// read arrived. At most 8 reads can be pending.
+  /// Reports the read index once a quorum has confirmed that the leader still led after the read
+  /// arrived. Any other member asks its leader.
   template <log_host<core> Host>
     requires read_host<Host>
   void step(read_index const& read, instant now, Host& host) noexcept {
-    if (auto const reason = refusal_of(read)) {
-      return host.read_failed(read.id, *reason, s_.leader);
-    }
+    auto const* const no = !is_running()                          ? &detail::has_stopped
+                           : !s_.leader                           ? &detail::lost_leader
+                           : !s_.reads.waiting.push_back(read.id) ? &detail::too_many_tickets
+                                                                  : nullptr;
+    if (no != nullptr) return detail::refuse_read(host, read.id, *no, s_.leader);
     step_context<Config, Host> node{s_, host, now};
-    start_read(node, read.id);
+    leads() ? start_read(node) : start_follower_read(node);
   }
 
   /// The leader of term `at.ballot` has committed up to `at.index`.
@@ -293,18 +306,19 @@ class core {
   template <log_host<core> Host>
   void step(commit_notice const& notice, instant now, Host& host) noexcept {
     if (!is_running() || s_.role != role::follower || notice.at.ballot != s_.term) return;
-    step_context<Config, Host> const node{s_, host, now};
-    if (notice.at.index <= s_.commit || !node.log().holds(notice.at)) return;
-    s_.commit = notice.at.index;
-    host.decided(s_.commit);
+    [[maybe_unused]] auto const report = detail::report_changes(s_, host);
+    step_context<Config, Host> node{s_, host, now};
+    learn_commit(node, notice.at);
   }
 
   /// The host's `may_commit()` has become true.
   struct commit_allowed {};
 
   template <log_host<core> Host>
-  void step(commit_allowed, instant, Host& host) noexcept {
-    if (is_running() && leads() && advance_commit(s_, s_.log.last_index())) host.decided(s_.commit);
+  void step(commit_allowed, instant now, Host& host) noexcept {
+    [[maybe_unused]] auto const report = detail::report_changes(s_, host);
+    step_context<Config, Host> node{s_, host, now};
+    if (is_running() && leads() && advance_commit(s_, s_.log.last_index())) announce_commit(node);
   }
 
   /// Names the member that is wrong with the host.
@@ -314,7 +328,10 @@ class core {
     static_assert(sizeof(detail::log_host_report<Host, core>) != 0);
   }
 
-  std::optional<instant> next_deadline() const noexcept { return s_.deadline; }
+  std::optional<instant> next_deadline() const noexcept {
+    if (waits_for_read_index() && s_.read_retry_at() < *s_.deadline) return s_.read_retry_at();
+    return s_.deadline;
+  }
 
   /// Returns a hash of the state. It omits the options other than `self`, the random generator, all
   /// times, the `has_replied` flags and the ReadIndex round number, and counts writes from the
@@ -345,6 +362,10 @@ class core {
     std::size_t const place = s_.in_force.who.place_of(node);
     return leads() && place < s_.member_count() && is_heard(s_, place, now) &&
            has_caught_up(s_, place);
+  }
+  /// Returns what a leader knows about each other member; nothing on other nodes.
+  fixed_vector<follower_status, member_capacity> followers() const noexcept {
+    return detail::followers_of(s_);
   }
   /// Whether this node leads but lacks a commit quorum of members for which `reaches(node)` holds.
   bool is_cut_off(auto const& reaches) const noexcept {
@@ -399,9 +420,16 @@ class core {
   }
 
  private:
-  bool is_running() const noexcept {
+  void expect_started() const noexcept {
     SYNOD_EXPECTS(s_.options.self != node_id{}, "raft: a step on a core that has not started");
+  }
+  bool is_running() const noexcept {
+    expect_started();
     return s_.deadline.has_value();
+  }
+  bool waits_for_read_index() const noexcept { return !s_.reads.waiting.empty() && !leads(); }
+  SYNOD_NOINLINE void refuse(auto& host, ticket id, detail::rejection const& no) const noexcept {
+    detail::refuse(host, id, no, detail::whom_to_ask(s_));
   }
 
   /// Whether handling this message type may write even if the term is unchanged. Pre-votes never
@@ -409,7 +437,7 @@ class core {
   bool needs_write(message_type type) const noexcept {
     if (type == message_type::confirm) return !s_.vote;  // `follow_leader` records one
     return type != message_type::append_reply && type != message_type::confirm_reply &&
-           type != message_type::snapshot_reply;
+           type != message_type::snapshot_reply && type < message_type::read_index_reply;
   }
 
   /// Handles all requests except appends. They are rare, so they are kept off the hot path.
@@ -419,6 +447,7 @@ class core {
       case message_type::vote: return elections_.on_vote(node, from, f);
       case message_type::confirm: return handle_confirm(node, from, f);
       case message_type::snapshot: return handle_snapshot(node, from, f);
+      case message_type::read_index: return handle_read_index(node, from, f);
       default: return handle_timeout_now(node, from, f, elections_);
     }
   }
@@ -428,7 +457,7 @@ class core {
   void handle_reply(auto& node, node_id from, own_message const& f) noexcept {
     if (node.hard_state_dirty) return node.write_hard_state();  // the reply had a higher term
     if (s_.role != role::leader) [[unlikely]]
-      return handle_election_reply(node, from, f);
+      return handle_reply_to_follower(node, from, f);
     std::size_t const place = s_.in_force.who.place_of(from);
     if (f.term != s_.term || place == s_.member_count()) return;
     if (f.type == message_type::vote_reply || f.type == message_type::pre_vote_reply) return;
@@ -444,49 +473,14 @@ class core {
       return schedule_change(node);
     }
     if (f.type == message_type::snapshot_reply) return handle_snapshot_reply(node, place, f);
-    handle_confirm_reply(node, place, f);
+    if (f.type == message_type::confirm_reply) handle_confirm_reply(node, place, f);
   }
 
-  SYNOD_NOINLINE void handle_election_reply(auto& node, node_id from,
-                                            own_message const& f) noexcept {
+  SYNOD_NOINLINE void handle_reply_to_follower(auto& node, node_id from,
+                                               own_message const& f) noexcept {
+    if (f.type == message_type::read_index_reply) return handle_read_index_reply(node, f);
     if (!tells_of_removal(node, f)) return elections_.on_reply(node, from, f);
     node.stop({errc::removed, "this node was removed from its group", f.position.index.value});
-  }
-
-  /// Returns the leader hint for a refusal; nullopt if a leadership transfer caused the refusal.
-  std::optional<node_id> whom_to_ask(refusal reason) const noexcept {
-    if (reason == refusal::not_leader && leads()) return std::nullopt;
-    return s_.leader;
-  }
-  std::optional<refusal> refusal_of(propose const& proposal) const noexcept {
-    if (!is_running()) return refusal::stopped;
-    if (s_.role != role::leader || s_.successor != node_id{}) return refusal::not_leader;
-    if (proposal.bytes > s_.options.max_message_bytes) return refusal::too_large;
-    if (proposal.count > s_.options.max_uncommitted) return refusal::too_large;
-    std::uint64_t const uncommitted = s_.log.last_index().value - s_.commit.value;
-    if (s_.writes.full() || uncommitted + proposal.count > s_.options.max_uncommitted ||
-        s_.log.last_index().value + proposal.count > max_index) {
-      return refusal::full;
-    }
-    return std::nullopt;
-  }
-  std::optional<refusal> refusal_of(basic_membership<member_capacity> const& next,
-                                    instant now) const noexcept {
-    if (!is_running()) return refusal::stopped;
-    if (s_.role != role::leader || s_.successor != node_id{}) return refusal::not_leader;
-    if (!may_configure(s_)) return refusal::full;
-    bool const is_safe = all_steps_are_safe<system>(next, checked<Config>::elections_meet);
-    if (SYNOD_MUTANT(changes_to_unsafe_quorums, !is_safe, false)) return refusal::impossible;
-    if (next.is_joint() && !(has_live_quorum(s_, next, now) && new_voters_caught_up(s_, next))) {
-      return refusal::no_quorum;
-    }
-    return std::nullopt;
-  }
-  std::optional<refusal> refusal_of(read_index const&) const noexcept {
-    if (!is_running()) return refusal::stopped;
-    if (s_.role != role::leader) return refusal::not_leader;
-    if (s_.reads.waiting.full()) return refusal::full;
-    return std::nullopt;
   }
 
   state<system, member_capacity> s_;

@@ -18,7 +18,7 @@ constexpr entry_kind last_value(entry_kind) { return entry_kind::configuration; 
 
 namespace raft {
 
-constexpr message_type last_value(message_type) { return message_type::timeout_now; }
+constexpr message_type last_value(message_type) { return message_type::read_index; }
 
 }  // namespace raft
 }  // namespace synod::inline SYNOD_ABI

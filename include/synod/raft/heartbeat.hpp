@@ -43,7 +43,7 @@ inline void send_heartbeats(step_context<Config, Host>& node) noexcept {
   if constexpr (Config::check_quorum) {
     if (!is_quorum_active(s, node.now) || !is_disk_active(s, node.now)) {
       forget_leader(s, node.now);
-      return node.fail_reads();
+      return node.fail_reads(detail::lost_leader, {});
     }
     if (s.writes.outstanding() == 0) s.last_contact[s.own_place()] = node.now;
   }
@@ -51,9 +51,10 @@ inline void send_heartbeats(step_context<Config, Host>& node) noexcept {
   continue_change(node);
   // A new configuration may have shrunk the quorum.
   if (!s.reads.waiting.empty()) answer_reads(node);
+  if (s.has_follower_reads) grant_waiting_reads(node);
   node.for_each_peer([&](std::size_t place) { send_heartbeat(node, place); });
   replicate_to_all(node);  // sends the new configuration, if any
-  if (!s.reads.waiting.empty()) request_confirmations(node);
+  if (!s.reads.waiting.empty() || s.has_follower_reads) request_confirmations(node);
   continue_transfer(node);
 }
 

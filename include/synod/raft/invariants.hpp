@@ -22,7 +22,8 @@ char const* broken_invariant(state<System, N> const& s) noexcept {
   if (s.log.last().ballot > s.term) return "raft: no entry of a later term";
   if (s.in_force.at.index > last) return "raft: the configuration in force is in the log";
   if (s.receiving.received > s.receiving.total) return "raft: no more of a snapshot than there is";
-  if (s.role != role::leader && !s.reads.waiting.empty()) return "raft: reads wait at a leader";
+  if (s.role == role::candidate && !s.reads.waiting.empty())
+    return "raft: reads end with their term";
   if (s.role == role::follower || s.role == role::pre_candidate) return nullptr;
   if (s.vote != s.options.self) return "raft: candidates and leaders voted for themselves";
   if (s.role == role::candidate) return nullptr;
@@ -77,15 +78,21 @@ void visit(state<System, N> const& s, Visitor& visitor) {
       visitor("heartbeats since a chunk", std::uint64_t{s.peers[place].chunk_elapsed});
       visitor("heartbeats to a repetition", std::uint64_t{s.peers[place].chunk_timeout});
       if (s.peers[place].is_lagging) visitor("is lagging", std::uint64_t{1});
+      if (!s.has_follower_reads) continue;
+      visitor("confirms the followers' reads", std::uint64_t{s.peers[place].confirms_followers});
+      visitor("read request", s.peers[place].read_request);
     }
+    if (s.has_follower_reads)
+      visitor("later rounds", std::uint64_t{s.reads.rounds_after_followers});
+    if (!s.reads.waiting.empty()) visitor("unsent rounds", std::uint64_t{s.reads.unsent});
     visitor("successor", s.successor);
     if (s.successor != node_id{}) visitor("chose it", std::uint64_t{s.chose_successor});
     visitor("transfer heartbeats left", std::uint64_t{s.transfer_heartbeats_left});
     visitor("reads at", s.reads.at);
-    for (ticket const read : s.reads.waiting) visitor("read", read);
   } else if (s.successor != node_id{}) {
     visitor("successor", s.successor);
   }
+  for (auto reads = s.reads.waiting; !reads.empty();) visitor("read", reads.pop_front());
 }
 
 }  // namespace synod::inline SYNOD_ABI::raft

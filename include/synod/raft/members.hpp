@@ -4,7 +4,7 @@
 // A change is a sequence of configurations, each a log entry (`basic_membership::toward`,
 // `following`). The current leader appends each after the previous one is committed, so a
 // change survives the loss of its leader. New members are learners until they have caught up. Until
-// then, or until they are removed again, no voter is removed, even by a later change. A departing
+// then, or until they are removed again, no voter is removed or demoted. A departing
 // leader first transfers leadership, so a node never leads a group that it is not in.
 #pragma once
 

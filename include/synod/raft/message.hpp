@@ -29,22 +29,26 @@ enum class message_type : std::uint8_t {
   snapshot,
   snapshot_reply,
   timeout_now,
+  read_index_reply,
+  read_index,
 };
 constexpr char const* name_of(message_type type) noexcept {
-  constexpr char const* names[] = {"vote",     "vote_reply",     "append",     "append_reply",
-                                   "pre_vote", "pre_vote_reply", "confirm",    "confirm_reply",
-                                   "snapshot", "snapshot_reply", "timeout_now"};
+  constexpr char const* names[] = {"vote",      "vote_reply",     "append",      "append_reply",
+                                   "pre_vote",  "pre_vote_reply", "confirm",     "confirm_reply",
+                                   "snapshot",  "snapshot_reply", "timeout_now", "read_index_reply",
+                                   "read_index"};
   return names[static_cast<int>(type)];
 }
 using synod::operator<<;
-/// Each reply follows its request in `message_type`.
+/// Replies have the odd numbers.
 constexpr bool is_reply(message_type type) noexcept { return static_cast<int>(type) % 2 == 1; }
 static_assert(!is_reply(message_type::vote) && is_reply(message_type::vote_reply) &&
               !is_reply(message_type::append) && is_reply(message_type::append_reply) &&
               !is_reply(message_type::pre_vote) && is_reply(message_type::pre_vote_reply) &&
               !is_reply(message_type::confirm) && is_reply(message_type::confirm_reply) &&
               !is_reply(message_type::snapshot) && is_reply(message_type::snapshot_reply) &&
-              !is_reply(message_type::timeout_now));
+              !is_reply(message_type::timeout_now) && !is_reply(message_type::read_index) &&
+              is_reply(message_type::read_index_reply));
 
 /// A ballot is what Raft calls a term. `term` is the sender's term, except that `pre_vote` and a
 /// granted `pre_vote_reply` carry the proposed next term. The other fields, by message type:
@@ -59,6 +63,7 @@ static_assert(!is_reply(message_type::vote) && is_reply(message_type::vote_reply
 /// |                | commit: the leader's commit index                                           |
 /// |                | entry_term, kind, count: the new entries; who: a configuration's members    |
 /// |                | number, total: with a quorum_rule, hashes of the members and of the quorums |
+/// |                | yes: only announces that `position` is committed, and wants no reply        |
 /// | append_reply   | if yes, position: the log matches up to this index                          |
 /// |                | if not, position: the logs agree at most up to here; number: the index of   |
 /// |                | the rejected append's position                                              |
@@ -70,6 +75,8 @@ static_assert(!is_reply(message_type::vote) && is_reply(message_type::vote_reply
 /// | confirm        | number: the ReadIndex round                                                 |
 /// | confirm_reply  | number: as in the request; 0 if the request had an older term               |
 /// | timeout_now    | nothing: a leader tells its successor to start an election at once          |
+/// | read_index     | number: identifies a follower's waiting reads                               |
+/// | its reply      | number: as in the request; position: the read index, which is committed     |
 ///
 /// An append_reply answers a snapshot's last chunk, and any chunk of an unneeded snapshot.
 template <std::size_t N>
@@ -139,7 +146,7 @@ template <std::size_t N = max_group_size>
 SYNOD_ALWAYS_INLINE constexpr bool plausible(
     basic_message<N> const& f, std::uint32_t payload_entries, std::uint64_t bytes = 0,
     message_type entries_also_in = message_type::append) noexcept {
-  if (f.type > message_type::timeout_now || f.kind > entry_kind::configuration) return false;
+  if (f.type > message_type::read_index || f.kind > entry_kind::configuration) return false;
   static_assert(max_ballot == max_index && (max_index & (max_index + 1)) == 0);
   if ((f.term.value | f.position.index.value | f.commit.value) > max_index) return false;
   if (f.term == ballot{} || f.position.ballot > f.term) return false;

@@ -62,7 +62,7 @@ std::optional<basic_message<N>> read_fields(std::span<std::uint64_t const> numbe
     for (std::size_t i = fixed + 1; i < numbers.size(); i += 2)
       who.members.push_back(group_member::of({numbers[i - 1]}, numbers[i]));
   }
-  bool is_exact = made.type <= message_type::timeout_now && made.kind <= entry_kind::configuration;
+  bool is_exact = made.type <= message_type::read_index && made.kind <= entry_kind::configuration;
   std::size_t compared = 0;
   write_fields(made, [&](std::uint64_t field) { is_exact &= field == numbers[compared++]; });
   if (!is_exact || compared != numbers.size()) return std::nullopt;

@@ -22,6 +22,9 @@ struct options {
   std::uint64_t seed = 0;
   /// Allows a start with an empty log: this node joins a group, whose leader will fill the log.
   bool joins = false;
+  /// Whether a leader sends each new commit index at once, instead of with the next append or
+  /// heartbeat. This costs one small message per follower and commit.
+  bool broadcasts_commits = false;
   /// A follower without a leader for a time drawn from [1, 2) times this value starts an election
   /// (Raft, section 5.2). At least twice the heartbeat; ten times is usual.
   any_duration election_timeout = milliseconds(1000);

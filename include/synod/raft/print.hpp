@@ -97,6 +97,9 @@ Stream& operator<<(Stream& out, basic_message<N> const& m) {
     case message_type::snapshot: return out << ": " << chunk_in(m), out;
     case message_type::snapshot_reply:
       return out << ": expects byte " << m.number << " of the snapshot up to " << m.position, out;
+    case message_type::read_index: return out << ", request " << m.number, out;
+    case message_type::read_index_reply:
+      return out << ", request " << m.number << ": " << m.position, out;
     case message_type::timeout_now: break;
   }
   return out;

@@ -153,6 +153,7 @@ entry_run become_leader(state<System, N>& s, instant now) noexcept {
   s.term_start = next(s.log.last_index());
   for (progress& peer : s.peers) peer = progress::after(s.log.last_index());
   s.last_contact.fill(now);
+  s.has_follower_reads = false;
   // No other node has led since this one's last transfer, if `successor` is still set.
   s.transfer_heartbeats_left =
       s.successor != node_id{} ? detail::pause_after_failed_transfer(s) : std::uint8_t{0};

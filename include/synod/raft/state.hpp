@@ -10,11 +10,11 @@
 
 #include "synod/base/abi.hpp"
 #include "synod/base/compiler.hpp"
-#include "synod/base/fixed_vector.hpp"
 #include "synod/base/ids.hpp"
 #include "synod/base/mutant.hpp"
 #include "synod/base/random.hpp"
 #include "synod/base/time.hpp"
+#include "synod/consensus/detail/ticket_queue.hpp"
 #include "synod/consensus/durability.hpp"
 #include "synod/consensus/durable_index.hpp"
 #include "synod/consensus/log.hpp"
@@ -34,13 +34,14 @@ constexpr char const* name_of(role r) noexcept {
   return names[static_cast<int>(r)];
 }
 
-/// Reads that wait until a quorum has confirmed the leader. Each read increments the ReadIndex
-/// `round`; a follower that confirms a round confirms all earlier ones too. All waiting reads get
-/// `at`, the read index of the newest: a higher index is always safe.
+/// Reads that wait for their index. Each read increments `round`, and a reply that names a round
+/// covers all earlier ones too. The other fields are a leader's.
 struct pending_reads {
-  fixed_vector<ticket, 8> waiting;  ///< oldest first
-  log_index at;
+  synod::detail::ticket_queue waiting;  ///< oldest first
   std::uint64_t round = 0;
+  log_index at;  ///< the read index of the newest read; a higher index is safe for older ones
+  std::uint32_t unsent = 0;                  ///< rounds since the last `confirm` requests
+  std::uint32_t rounds_after_followers = 0;  ///< rounds since the one for the followers' reads
 
   friend bool operator==(pending_reads const&, pending_reads const&) = default;
 };
@@ -54,8 +55,8 @@ struct incoming_snapshot {
   friend bool operator==(incoming_snapshot const&, incoming_snapshot const&) = default;
 };
 
-/// The last 12 runs of the log, without their commands. For older ones a core asks the storage.
-using recent_runs = run_list<12>;
+/// The last 6 runs of the log, without their commands. For older ones a core asks the storage.
+using recent_runs = run_list<6>;
 
 template <std::size_t N = max_group_size>
 constexpr bool votes_in(basic_membership<N> const& who, node_id node) noexcept {
@@ -68,6 +69,7 @@ constexpr bool votes_in(basic_membership<N> const& who, node_id node) noexcept {
 /// and term_start <= log.last.
 template <class System, std::size_t N = max_group_size>
 struct state {
+  static constexpr std::size_t member_capacity = N;
   using membership = basic_membership<N>;
   using configuration = basic_configuration<N>;
 
@@ -99,7 +101,8 @@ struct state {
   /// Heartbeats left until a leadership transfer is given up. Without a `successor`: until a leader
   /// that leaves the group starts the next one.
   std::uint8_t transfer_heartbeats_left = 0;
-  bool chose_successor = false;  ///< the leader picked the successor, and may pick another
+  bool chose_successor = false;     ///< the leader picked the successor, and may pick another
+  bool has_follower_reads = false;  ///< leader only: some `progress::read_request` is set
   std::optional<node_id> leader;
   log_index commit;
   duration randomized_election_timeout;
@@ -113,11 +116,18 @@ struct state {
   std::array<progress, N> peers{};
   std::array<instant, N>
       last_contact{};  ///< each peer's last reply; at own_place(), the last completed write
-  pending_reads reads;
-  node_id successor;  ///< target of the leadership transfer; 0 if none
+  node_id successor;   ///< target of the leadership transfer; 0 if none
 
-  /// For a follower whose store rejects the snapshot. It shares a field that only leaders use.
+  pending_reads reads;
+
+  // A follower keeps these in fields that only leaders use.
+  /// For the case that its store rejects the snapshot.
   log_index& commit_before_snapshot() noexcept { return reads.at; }
+  /// While reads wait: when to repeat their request, and when to give up.
+  instant& read_retry_at() noexcept { return last_contact[0]; }
+  instant read_retry_at() const noexcept { return last_contact[0]; }
+  instant& reads_expire_at() noexcept { return last_contact[1]; }
+
   std::size_t member_count() const noexcept { return in_force.who.members.size(); }
   std::size_t own_place() const noexcept { return place_of_self; }
   bool is_voter() const noexcept { return all_vote || votes_in(in_force.who, options.self); }

@@ -17,6 +17,7 @@
 #include "synod/base/mutant.hpp"
 #include "synod/base/result.hpp"
 #include "synod/base/time.hpp"
+#include "synod/consensus/detail/rejection.hpp"
 #include "synod/consensus/log.hpp"
 #include "synod/consensus/log_protocol.hpp"
 #include "synod/consensus/log_view.hpp"
@@ -64,13 +65,14 @@ struct step_context {
     if (b.entries || b.truncate_from || (b.chunk && b.chunk->is_last())) {
       state.on_disk.wrote(id, state.log.last_index());
     }
-    if (hard_state_dirty) {
+    bool const is_new_term = hard_state_dirty;
+    if (is_new_term) {
       state.term_write = id.sequence;
       hard_state_dirty = false;
     }
     host.write(b, id);
-    // A leader deposed by a higher term has just written that term; now fail its pending reads.
-    if (!state.reads.waiting.empty()) fail_reads();
+    if (is_new_term && SYNOD_MUTANT(R21, true, false))
+      fail_reads(detail::lost_leader, state.leader);
   }
   SYNOD_NOINLINE void write_hard_state() noexcept {
     batch b;
@@ -133,15 +135,13 @@ struct step_context {
          });
   }
 
-  // --- the end of leadership ---
+  // --- the end of a term ---
 
-  /// Fails all pending reads if this node has stopped or is no longer leader.
-  SYNOD_NOINLINE void fail_reads() noexcept {
+  SYNOD_NOINLINE void fail_reads([[maybe_unused]] detail::rejection const& no,
+                                 [[maybe_unused]] std::optional<node_id> leader) noexcept {
     if constexpr (read_host<Host>) {
-      if (SYNOD_MUTANT(R21, state.role == role::leader, true)) return;
-      refusal const reason = state.deadline ? refusal::not_leader : refusal::stopped;
-      for (ticket const read : state.reads.waiting) host.read_failed(read, reason, state.leader);
-      state.reads.waiting.clear();
+      while (!state.reads.waiting.empty())
+        detail::refuse_read(host, state.reads.waiting.pop_front(), no, leader);
     }
   }
 
@@ -149,7 +149,7 @@ struct step_context {
     state.role = role::follower;
     state.leader.reset();
     state.deadline.reset();
-    fail_reads();
+    fail_reads(detail::has_stopped, {});
     host.stopped(why);
   }
 };

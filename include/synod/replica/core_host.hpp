@@ -34,6 +34,7 @@ namespace synod::inline SYNOD_ABI {
 /// protocol requires `appended(first)`, `refused(reason, leader)`, `read_ready(ticket, index)` and
 /// `read_failed(ticket, reason, leader)`. Optional for any protocol: `decided(decision)`;
 /// `stepped()`, which is called after each step; and `may_campaign()`, which can veto an election.
+/// docs/contract.md lists the optional reports of a log protocol.
 template <protocol Core, class Store, class Transport>
 class core_host {
   static_assert(sizeof(typename detail::core_host_finding<Core, Store, Transport>::report) != 0);
@@ -67,7 +68,7 @@ class core_host {
             [[maybe_unused]] std::source_location by = std::source_location::current()) noexcept {
     using sink_type = std::remove_reference_t<Sink>;
     constexpr auto wrong = detail::wrong_sink_hook<sink_type, Core, Event>();
-    effects<Sink> host{*this, sink, content};
+    effects<Sink> host{plain_effects<Sink>{*this, sink, content}};
     if constexpr (wrong != detail::sink_hook::none) {
       static_assert(sizeof(detail::hook_report<wrong, sink_type>) != 0);
     } else if constexpr (std::same_as<Event, propose>) {
@@ -81,10 +82,17 @@ class core_host {
                        detail::unframed_payload);
       core_.step(whole, now, host);
     } else if constexpr (std::same_as<Event, received<message>>) {
-      if (on_log && detail::framed_size(content) > content.bytes.size()) [[unlikely]]
+      if (on_log && detail::framed_size(content) > content.bytes.size()) [[unlikely]] {
+        if constexpr (detail::hears_drops<sink_type>)
+          sink.message_dropped(event.from,
+                               {errc::refused, "core_host: the entries are not framed"});
         return;
+      }
       core_.step(Event{event.from, event.message, content.entries, content.bytes.size()}, now,
                  host);
+    } else if constexpr (std::same_as<Event, read_index> && numbers_reads) {
+      reads_.push_back(event.id);
+      core_.step(read_index{{oldest_read_ + reads_.size() - 1}}, now, host);
     } else {
       core_.step(event, now, host);
     }
@@ -127,13 +135,27 @@ class core_host {
   void drop_messages() noexcept { held_.clear(); }
 
  private:
+  /// Such a core holds any number of reads only if their tickets are consecutive. It gets numbers
+  /// from a counter, and the caller's tickets wait here.
+  static constexpr bool numbers_reads = requires { typename Core::synod_orders_reads; };
+
+  /// Returns the caller's ticket for a read that has ended: the oldest, or a rejected newest.
+  ticket end_read(ticket number) noexcept {
+    if (!numbers_reads) return number;
+    bool const is_oldest = number.value == oldest_read_;
+    ticket const id = is_oldest ? reads_.front() : reads_.back();
+    is_oldest ? reads_.drop_front(1) : reads_.truncate(reads_.size() - 1);
+    oldest_read_ += is_oldest ? 1 : 0;
+    return id;
+  }
+
   struct held_message {
     node_id to;
     sealed<message> what;
   };
 
   template <class Sink>
-  struct effects {
+  struct plain_effects {
     core_host& self;
     Sink& sink;
     payload content;
@@ -188,8 +210,11 @@ class core_host {
         static_assert(sizeof(detail::hook_report<detail::sink_hook::appended, Sink>) != 0);
       }
     }
-    void refused(ticket, refusal reason, std::optional<node_id> leader) noexcept {
-      if constexpr (detail::hears_refusals<Sink>) {
+    void refused(ticket, refusal reason, std::optional<node_id> leader,
+                 [[maybe_unused]] error const& why = {}) noexcept {
+      if constexpr (detail::hears_refusal_reasons<Sink>) {
+        sink.refused(reason, leader, why);
+      } else if constexpr (detail::hears_refusals<Sink>) {
         sink.refused(reason, leader);
       } else {
         static_assert(sizeof(detail::hook_report<detail::sink_hook::refused, Sink>) != 0);
@@ -197,19 +222,43 @@ class core_host {
     }
     void read_ready(ticket round, log_index index) noexcept {
       if constexpr (detail::hears_reads<Sink>) {
-        sink.read_ready(round, index);
+        sink.read_ready(self.end_read(round), index);
       } else {
         static_assert(sizeof(detail::hook_report<detail::sink_hook::read_ready, Sink>) != 0);
       }
     }
-    void read_failed(ticket round, refusal reason, std::optional<node_id> leader) noexcept {
-      if constexpr (detail::hears_failed_reads<Sink>) {
-        sink.read_failed(round, reason, leader);
+    void read_failed(ticket round, refusal reason, std::optional<node_id> leader,
+                     [[maybe_unused]] error const& why = {}) noexcept {
+      if constexpr (detail::takes_read_reasons<Sink>) {
+        sink.read_failed(self.end_read(round), reason, leader, why);
+      } else if constexpr (detail::hears_failed_reads<Sink>) {
+        sink.read_failed(self.end_read(round), reason, leader);
       } else {
         static_assert(sizeof(detail::hook_report<detail::sink_hook::read_failed, Sink>) != 0);
       }
     }
   };
+  /// A core prepares reports only for a host that has their functions.
+  template <class Sink>
+  struct effects_and_reports : plain_effects<Sink> {
+    void leader_changed([[maybe_unused]] leadership const& now) noexcept {
+      if constexpr (detail::hears_leader_changes<Sink>) this->sink.leader_changed(now);
+    }
+    void members_changed([[maybe_unused]] auto const& now,
+                         [[maybe_unused]] bool is_committed) noexcept {
+      if constexpr (detail::hears_members<Sink, member_capacity_of<Core>>)
+        this->sink.members_changed(now, is_committed);
+    }
+    void message_dropped([[maybe_unused]] node_id from,
+                         [[maybe_unused]] error const& why) noexcept {
+      if constexpr (detail::hears_drops<Sink>) this->sink.message_dropped(from, why);
+    }
+  };
+  template <class Sink>
+  using effects = std::conditional_t<detail::hears_leader_changes<Sink> ||
+                                         detail::hears_members<Sink, member_capacity_of<Core>> ||
+                                         detail::hears_drops<Sink>,
+                                     effects_and_reports<Sink>, plain_effects<Sink>>;
 
   /// Stops the node if a store write has failed.
   template <class Sink>
@@ -221,7 +270,7 @@ class core_host {
   template <class Sink>
   SYNOD_COLD SYNOD_NOINLINE void fail(instant now, Sink& sink) noexcept {
     failed_write const failure = *store_->failure();
-    effects<Sink> host{*this, sink, {}};
+    effects<Sink> host{plain_effects<Sink>{*this, sink, {}}};
     core_.step(write_failed{failure.which}, now, host);
     stopped_ = failure.why;
   }
@@ -250,6 +299,8 @@ class core_host {
   Store* store_;
   Transport net_;
   array_queue<held_message> held_;  // messages waiting for durable writes; oldest first
+  array_queue<ticket> reads_;       // see `numbers_reads`; oldest first
+  std::uint64_t oldest_read_ = 0;
   error stopped_;
 };
 

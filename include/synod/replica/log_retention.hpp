@@ -31,7 +31,7 @@ class log_retention {
   /// Call this in every turn of the loop. Does nothing unless the core is Raft, Paxos or Zab.
   template <class Replica>
   void turn([[maybe_unused]] Replica& node, [[maybe_unused]] instant now) const noexcept {
-    if constexpr (Replica::takes_snapshots && requires { node.core().observe().last_contact; }) {
+    if constexpr (Replica::takes_snapshots && requires { node.core().followers(); }) {
       bool const holds = SYNOD_MUTANT(leader_retains_no_log, node.core().leadership().leads, false);
       node.hold_log(holds ? needs_of_followers(node, now) : log_hold{});
     }
@@ -41,12 +41,9 @@ class log_retention {
   static constexpr std::uint64_t disk_margin = std::uint64_t{16} << 20;
 
   log_hold needs_of_followers(auto const& node, instant now) const noexcept {
-    auto const& s = node.core().observe();
     log_hold hold;
-    for (std::size_t place = 0; place < s.member_count(); ++place) {
-      progress const& peer = s.peers[place];
-      if (place == s.own_place() ||
-          !is_live(peer, now - s.last_contact[place], s.options.election_timeout))
+    for (follower_status const& peer : node.core().followers()) {
+      if (!is_live(peer, now - peer.last_contact, node.core().observe().options.election_timeout))
         continue;
       log_index const after = std::max(needs_after(peer), node.log().base().index);
       if (after < node.applied() && !may_keep(node, after)) {
@@ -61,13 +58,14 @@ class log_retention {
   }
 
   /// On a slow link, replies are a whole message apart. A transfer survives a quick reconnect.
-  static bool is_live(progress const& peer, duration silence, duration election_timeout) noexcept {
+  static bool is_live(follower_status const& peer, duration silence,
+                      duration election_timeout) noexcept {
     if (peer.has_replied) return silence.ns / 10 <= election_timeout.ns;
-    return peer.state == replication_state::snapshot && peer.snapshot_offset() != 0 &&
+    return peer.state == replication_state::snapshot && peer.snapshot_bytes != 0 &&
            silence <= election_timeout;
   }
   /// A transfer holds the whole log: the follower may be completing the previous snapshot.
-  static log_index needs_after(progress const& peer) noexcept {
+  static log_index needs_after(follower_status const& peer) noexcept {
     if (peer.state == replication_state::snapshot) return {};
     return peer.state == replication_state::probe ? previous(peer.next_index) : peer.match_index;
   }

@@ -67,8 +67,7 @@ struct replica_options {
   /// queries, before it sends a separate message. No delay applies if that follower has recently
   /// answered a held query.
   any_duration commit_notice_delay = milliseconds(2);
-  /// Whether a leader sends every new commit index to all members immediately, so that they apply
-  /// it without delay. All nodes, and the transport, must know `forwarded_type::commit_index`.
+  /// Turns on the core's option of this name, so that followers apply entries without delay.
   bool broadcasts_commits = false;
   /// For a `machine::sessions`: the first leader logs the initial state and the limits, and every
   /// replica adopts them. A log that began without them is compacted once.

@@ -117,7 +117,10 @@ class replica {
       resumed = *at;
       stored->commit = std::max(stored->commit, resumed);
     }
-    result<Core> core = Core::start(options, *stored, now);
+    typename Core::options own = options;
+    if constexpr (requires { own.broadcasts_commits; })
+      own.broadcasts_commits |= chosen.broadcasts_commits;
+    result<Core> core = Core::start(own, *stored, now);
     if (!core) return core.error();
     if constexpr (requires { core->resume_snapshot(handler.partial_snapshot()); })
       core->resume_snapshot(handler.partial_snapshot());

@@ -46,6 +46,7 @@ struct raft_observer {
     std::uint64_t const spread = random.below(4) == 0 ? 8 : 120;
     o.max_uncommitted = static_cast<std::uint32_t>(8 + random.below(spread));
     o.max_in_flight_bytes = o.max_message_bytes;
+    o.broadcasts_commits = o.max_in_flight % 4 == 0;
     return o;
   }
 

@@ -153,17 +153,29 @@ struct telling_host {
     if (tells) say("appends " + to_text(std::pair{id, first}));
     next.appended(id, first);
   }
-  void refused(ticket id, refusal reason, std::optional<node_id> leader) noexcept {
+  void refused(ticket id, refusal reason, std::optional<node_id> leader,
+               error const& why) noexcept {
     if (tells) say("refuses " + to_text(raft_trace::refused{id, reason, leader}));
-    next.refused(id, reason, leader);
+    detail::refuse(next, id, {reason, why}, leader);
   }
   void read_ready(ticket id, log_index at) noexcept {
     if (tells) say("reads " + to_text(std::pair{id, at}));
     next.read_ready(id, at);
   }
-  void read_failed(ticket id, refusal reason, std::optional<node_id> leader) noexcept {
+  void read_failed(ticket id, refusal reason, std::optional<node_id> leader,
+                   error const& why) noexcept {
     if (tells) say("refuses to read " + to_text(raft_trace::refused{id, reason, leader}));
-    next.read_failed(id, reason, leader);
+    detail::refuse_read(next, id, {reason, why}, leader);
+  }
+  void leader_changed([[maybe_unused]] leadership const& now) noexcept {
+    if constexpr (detail::hears_leader_changes<Next>) next.leader_changed(now);
+  }
+  void members_changed([[maybe_unused]] basic_configuration<N> const& now,
+                       [[maybe_unused]] bool is_committed) noexcept {
+    if constexpr (detail::hears_members<Next, N>) next.members_changed(now, is_committed);
+  }
+  void message_dropped(node_id from, error const& why) noexcept {
+    detail::report_drop(next, from, why);
   }
   bool may_commit() noexcept { return told(raft::may_commit(next), commit_veto); }
   bool may_campaign() noexcept {

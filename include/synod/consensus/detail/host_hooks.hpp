@@ -41,7 +41,7 @@ consteval host_hook::id wrong_log_host_hook() {
       })
     return hook::bad_storage;
   if (!has_appended<Host>) return hook::bad_appended;
-  if (wrong_optional_host_hook<Host> != hook::none) return wrong_optional_host_hook<Host>;
+  if (auto const wrong = wrong_optional_host_hook<Host, member_capacity_of<Core>>) return wrong;
   if (!log_host<Host, Core>) return hook::bad_refused;
   if (!requires(Host& host, ticket id, log_index index) {
         { host.read_ready(id, index) } noexcept;
@@ -75,6 +75,14 @@ struct hook_report<Wrong, Host> {
                 "host: write a public `bool may_campaign()`, or rename the member");
   static_assert(is_not(Wrong, hook::may_commit),
                 "host: write a public `bool may_commit()`, or rename the member");
+  static_assert(is_not(Wrong, hook::leader_changed),
+                "host: write a public `void leader_changed(leadership)`, or rename the member");
+  static_assert(is_not(Wrong, hook::members_changed),
+                "host: write a public `void members_changed(configuration const&, bool)`, or "
+                "rename the member");
+  static_assert(
+      is_not(Wrong, hook::message_dropped),
+      "host: write a public `void message_dropped(node_id, error)`, or rename the member");
 };
 
 template <class Host, class Core>

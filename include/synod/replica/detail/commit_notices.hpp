@@ -57,13 +57,6 @@ class commit_notices {
   void carried(log_index commit) noexcept {
     for (subscriber& one : all_) one.learn(commit);
   }
-  /// Whether this commit index has yet to be sent to all members. It then counts as sent.
-  bool broadcast(log_index commit) noexcept {
-    if (commit <= last_broadcast_) return false;
-    last_broadcast_ = commit;
-    carried(commit);
-    return true;
-  }
   /// Calls `send(follower)` for each notice that is due.
   void serve(log_index commit, instant now, auto const& send) {
     if (all_.empty()) return;
@@ -100,7 +93,6 @@ class commit_notices {
 
   duration lifetime_;
   duration delay_;
-  log_index last_broadcast_;
   std::vector<subscriber> all_;
 };
 

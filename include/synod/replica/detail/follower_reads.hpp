@@ -44,7 +44,6 @@ class follower_reads {
     if (!send_forwarded(node.host_.net(), leader, request, {})) round_.fail(queries, leader);
   }
   void serve(Replica& node, pending_queries& queries, instant now) noexcept {
-    if (node.settings_.broadcasts_commits && node.leads_) broadcast_commit(node);
     notices_.serve(node.core().commit(), now, [&](node_id to) { send_commit(node, to, 0, true); });
     std::optional<node_id> const leader = remote_leader(node);
     round_.serve(queries, node.applied(), leader);
@@ -53,7 +52,8 @@ class follower_reads {
   void receive(Replica& node, pending_queries& queries, node_id from, forwarded_request const& what,
                std::span<std::byte const> bytes, instant now) noexcept {
     if (what.type == forwarded_type::read_index) {
-      if (node.leads_) notices_.subscribe(from, what.entries != 0, node.core().commit(), now);
+      if (node.leads_ && !node.settings_.broadcasts_commits)
+        notices_.subscribe(from, what.entries != 0, node.core().commit(), now);
       node.reads_.add(node, requester::node(from, what.number).with(query_mode::read_index), {},
                       now);
     } else if (what.type == forwarded_type::commit_index) {
@@ -94,15 +94,6 @@ class follower_reads {
     if (known.leads || !known.leader || node.forwarding_.has_gone(*known.leader))
       return std::nullopt;
     return known.leader;
-  }
-  void broadcast_commit([[maybe_unused]] Replica& node) noexcept {
-    if constexpr (reconfigurable<typename Replica::core_type>) {
-      if (!notices_.broadcast(node.core().commit())) return;
-      auto const who = node.core().members().who;
-      for (group_member const& one : who.members) {
-        if (one.node != node.core().leadership().leader) send_commit(node, one.node, 0, true);
-      }
-    }
   }
 
   follower_round round_;                  // as a follower

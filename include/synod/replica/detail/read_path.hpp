@@ -112,6 +112,11 @@ class read_path {
       if (node.follower_.runs_queries(node))
         return node.follower_.request_read_index(node, queries_, now);
     }
+    if constexpr (Replica::collects) {
+      // The core would ask its leader, without the time entry and the checks of that replica.
+      if (leadership const known = node.core().leadership(); !known.leads)
+        return queries_.failed(queries_.begin_round({}), refusal::not_leader, known.leader);
+    }
     log_index at_least;
     if constexpr (Replica::has_leases) {
       if (node.lease_.is_held(node, now)) {

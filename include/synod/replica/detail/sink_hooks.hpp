@@ -25,13 +25,19 @@ concept hears_steps = requires(Sink& sink) {
 template <class Sink>
 concept hears_appends = requires(Sink& sink, log_position first) { sink.appended(first); };
 template <class Sink>
-concept hears_refusals = requires(Sink& sink, refusal reason, std::optional<node_id> leader) {
-  sink.refused(reason, leader);
+concept hears_refusal_reasons = requires(Sink& sink, std::optional<node_id> leader, error why) {
+  sink.refused(refusal{}, leader, why);
 };
+template <class Sink>
+concept hears_refusals = hears_refusal_reasons<Sink> ||
+                         requires(Sink& sink, refusal reason, std::optional<node_id> leader) {
+                           sink.refused(reason, leader);
+                         };
 template <class Sink>
 concept hears_reads = requires(Sink& sink, ticket id, log_index i) { sink.read_ready(id, i); };
 template <class Sink>
 concept hears_failed_reads =
+    takes_read_reasons<Sink> ||
     requires(Sink& sink, ticket id, refusal reason, std::optional<node_id> leader) {
       sink.read_failed(id, reason, leader);
     };
@@ -54,10 +60,14 @@ consteval sink_hook::id wrong_optional_sink_hook() {
       return hook::stepped;
   }
   if (!vetoes_campaigns<Sink> && requires(Sink& s) { s.can_campaign(); }) return hook::may_campaign;
-  return first_wrong(SYNOD_MISTYPED(hook, Sink, decided, decides),
-                     SYNOD_MISTYPED(hook, Sink, stepped, hears_steps<Sink>),
-                     SYNOD_MISTYPED(hook, Sink, may_campaign, vetoes_campaigns<Sink>),
-                     SYNOD_MISTYPED(hook, Sink, may_commit, vetoes_commits<Sink>));
+  return first_wrong(
+      SYNOD_MISTYPED(hook, Sink, decided, decides),
+      SYNOD_MISTYPED(hook, Sink, stepped, hears_steps<Sink>),
+      SYNOD_MISTYPED(hook, Sink, may_campaign, vetoes_campaigns<Sink>),
+      SYNOD_MISTYPED(hook, Sink, may_commit, vetoes_commits<Sink>),
+      SYNOD_MISTYPED(hook, Sink, leader_changed, hears_leader_changes<Sink>),
+      SYNOD_MISTYPED(hook, Sink, members_changed, (hears_members<Sink, member_capacity_of<Core>>)),
+      SYNOD_MISTYPED(hook, Sink, message_dropped, hears_drops<Sink>));
 }
 
 /// A sink needs only the responses that its events can cause.
@@ -89,6 +99,12 @@ struct hook_report<Wrong, Sink> {
                 "core_host: the sink's hook is: bool may_campaign()");
   static_assert(is_not(Wrong, hook::may_commit),
                 "core_host: the sink's hook is: bool may_commit()");
+  static_assert(is_not(Wrong, hook::leader_changed),
+                "core_host: the sink's hook is: void leader_changed(leadership)");
+  static_assert(is_not(Wrong, hook::members_changed),
+                "core_host: the sink's hook is: void members_changed(configuration const&, bool)");
+  static_assert(is_not(Wrong, hook::message_dropped),
+                "core_host: the sink's hook is: void message_dropped(node_id, error)");
   static_assert(is_not(Wrong, hook::appended),
                 "core_host: the sink lacks: void appended(log_position first)");
   static_assert(is_not(Wrong, hook::refused),

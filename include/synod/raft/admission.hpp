@@ -1,0 +1,112 @@
+// SPDX-License-Identifier: BSL-1.0
+// Whether a node accepts a proposal, a membership change or a leadership transfer, and why not.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+
+#include "synod/base/abi.hpp"
+#include "synod/base/error.hpp"
+#include "synod/base/mutant.hpp"
+#include "synod/base/result.hpp"
+#include "synod/base/time.hpp"
+#include "synod/consensus/detail/rejection.hpp"
+#include "synod/consensus/log_protocol.hpp"
+#include "synod/raft/members.hpp"
+#include "synod/raft/quorums.hpp"
+#include "synod/raft/state.hpp"
+#include "synod/raft/transfer.hpp"
+
+namespace synod::inline SYNOD_ABI::detail {
+
+/// Null if this node may append entries.
+template <class System, std::size_t N>
+rejection const* why_not_leading(raft::state<System, N> const& s) noexcept {
+  if (s.role != raft::role::leader) return s.deadline ? &does_not_lead : &has_stopped;
+  return s.successor != node_id{} ? &hands_over : nullptr;
+}
+
+/// The leader that a rejection names. During a transfer, the next one is not known yet.
+template <class System, std::size_t N>
+std::optional<node_id> whom_to_ask(raft::state<System, N> const& s) noexcept {
+  return why_not_leading(s) == &hands_over ? std::nullopt : s.leader;
+}
+
+/// Null if the proposal is accepted.
+template <class System, std::size_t N>
+inline rejection const* rejection_of(raft::state<System, N> const& s,
+                                     propose const& proposal) noexcept {
+  if (rejection const* const no = why_not_leading(s)) return no;
+  if (proposal.bytes > s.options.max_message_bytes) return &too_many_bytes;
+  if (proposal.count > s.options.max_uncommitted) return &too_many_entries;
+  if (s.writes.full()) return &too_many_writes;
+  std::uint64_t const last = s.log.last_index().value + proposal.count;
+  bool const has_room = last - s.commit.value <= s.options.max_uncommitted && last <= max_index;
+  return has_room ? nullptr : &too_much_uncommitted;
+}
+
+/// Whether `asked` would make a voter leave or become a learner only once the new voters of another
+/// change have caught up. Withdrawing those would then withdraw this change too.
+template <std::size_t N>
+bool depends_on_another_change(basic_membership<N> const& now, basic_membership<N> const& next,
+                               basic_change_members<N> const& asked) noexcept {
+  for (membership_change const one : asked.changes) {
+    group_member const* const member = next.find(one.node);
+    if (member != nullptr && member->joining && one.role == role_change::voter) return false;
+  }
+  for (group_member const& one : next.members) {
+    if (one.retiring && *now.find(one.node) != one) return true;
+  }
+  return false;
+}
+
+/// Empty if the change is accepted. `next` is its `first_configuration`.
+template <class System, std::size_t N>
+std::optional<rejection> rejection_of(raft::state<System, N> const& s,
+                                      basic_change_members<N> const& asked,
+                                      result<basic_membership<N>> const& next, bool elections_meet,
+                                      instant now) noexcept {
+  auto const no = [](refusal kind, char const* what) {
+    return rejection{kind, {errc::refused, what}};
+  };
+  if (rejection const* const found = why_not_leading(s)) return *found;
+  if (s.writes.full()) return too_many_writes;
+  if (!may_configure(s))
+    return no(refusal::full,
+              "raft: the last configuration, or this leader's first entry, is not committed yet");
+  if (!next && s.in_force.who.is_joint())
+    return no(refusal::full, "raft: another change is in its joint configuration");
+  if (!next) return rejection{refusal::impossible, next.error()};
+  if (depends_on_another_change(s.in_force.who, *next, asked))
+    return no(refusal::full,
+              "raft: another change waits for its new voters; wait, withdraw them, or name them as "
+              "voters in this change");
+  bool const is_safe = raft::all_steps_are_safe<System>(*next, elections_meet);
+  if (SYNOD_MUTANT(changes_to_unsafe_quorums, !is_safe, false))
+    return no(refusal::impossible, "raft: no safe quorums are known for the new members");
+  if (next->is_joint() && !has_live_quorum(s, *next, now))
+    return no(refusal::no_quorum, "raft: too few of the old or new voters have replied recently");
+  if (next->is_joint() && !new_voters_caught_up(s, *next))
+    return no(refusal::no_quorum, "raft: a new voter has not caught up as a learner");
+  return std::nullopt;
+}
+
+/// Starts the transfer, or says why not.
+template <class System, std::size_t N>
+std::optional<rejection> try_transfer(raft::state<System, N>& s, node_id to, instant now) noexcept {
+  if (rejection const* const no = why_not_leading(s)) return *no;
+  group_member const* const member = s.in_force.who.find(to);
+  if (to != node_id{} && (to == s.options.self || member == nullptr || !member->incoming)) {
+    return rejection{refusal::impossible,
+                     {errc::unknown, "raft: the successor must be another voter", to.value}};
+  }
+  start_transfer(s, to, now);
+  if (s.successor == node_id{})
+    return rejection{refusal::no_quorum,
+                     {errc::refused, "raft: no other voter has replied recently"}};
+  heartbeat_at_once(s, now);
+  return std::nullopt;
+}
+
+}  // namespace synod::inline SYNOD_ABI::detail
