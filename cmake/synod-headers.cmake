@@ -278,6 +278,8 @@ set(SYNOD_HEADERS
   synod/consensus/log.hpp
   synod/consensus/log_protocol.hpp
   synod/consensus/detail/host_hooks.hpp
+  synod/consensus/detail/rejection.hpp
+  synod/consensus/detail/ticket_queue.hpp
   synod/consensus/log_view.hpp
   synod/consensus/payload.hpp
   synod/consensus/policies.hpp
@@ -288,11 +290,14 @@ set(SYNOD_HEADERS
   synod/consensus/run_list.hpp
   synod/consensus/sealed.hpp
   # raft
+  synod/raft/admission.hpp
   synod/raft/append.hpp
+  synod/raft/check_messages.hpp
   synod/raft/core.hpp
   synod/raft/description.hpp
   synod/raft/detail/host_checks.hpp
   synod/raft/failover.hpp
+  synod/raft/follower_read.hpp
   synod/raft/hard_state.hpp
   synod/raft/heartbeat.hpp
   synod/raft/invariants.hpp
@@ -306,6 +311,7 @@ set(SYNOD_HEADERS
   synod/raft/read_index.hpp
   synod/raft/recovery.hpp
   synod/raft/removal.hpp
+  synod/raft/reports.hpp
   synod/raft/role.hpp
   synod/raft/snapshot.hpp
   synod/raft/state.hpp
@@ -409,6 +415,10 @@ set(SYNOD_HEADERS
   synod/store/log_identity.hpp
   synod/store/log_store.hpp
   synod/store/detail/store_hooks.hpp
+  synod/store/detail/entry_sizes.hpp
+  synod/store/detail/indexed_records.hpp
+  synod/store/indexed_log.hpp
+  synod/store/log_outline.hpp
   synod/store/log_table.hpp
   synod/store/memory_log.hpp
   synod/store/memory_record.hpp

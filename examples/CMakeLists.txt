@@ -75,6 +75,13 @@ if(TARGET synod::asio AND TARGET gRPC::grpc_cpp_plugin AND TARGET protobuf::prot
 endif()
 
 find_package(Python3 QUIET COMPONENTS Interpreter)
+if(TARGET SQLite::SQLite3 AND TARGET protobuf::protoc AND TARGET protobuf::libprotobuf AND Python3_FOUND)
+  add_subdirectory(sqlite_node)
+  add_test(NAME examples.synod-example-sqlite-node
+    COMMAND Python3::Interpreter -B "${PROJECT_SOURCE_DIR}/tests/raft/sqlite_node_kills.py"
+      $<TARGET_FILE:synod-example-sqlite-node>)
+  set_tests_properties(examples.synod-example-sqlite-node PROPERTIES TIMEOUT 400)
+endif()
 if(TARGET synod::asio AND Python3_FOUND AND SYNOD_BUILD_TESTS AND "heavy" IN_LIST SYNOD_TESTS)
   add_executable(synod-coordination-roles "${PROJECT_SOURCE_DIR}/tests/coordination/processes/roles.cpp")
   synod_program_alias(synod-test-coordination.processes synod-coordination-roles) # what `./dev test --all -R` builds

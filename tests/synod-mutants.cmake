@@ -12,7 +12,8 @@ synod_mutants(NAME raft MUTANTS
   OM01 OM02 OM03 OM12 Q04 full_windows_are_behind peers_keep_their_places waits_for_silent_successors
   changes_to_unsafe_quorums configures_twice confirms_old_terms follows_other_rules hands_over_early
   hands_over_to_the_dead leads_from_outside new_half_by_old_voters promotes_the_empty
-  counts_on_who_never_replied
+  counts_on_who_never_replied commits_another_entry grant_covers_later_reads grants_reads_before_own_entry
+  grants_reads_unconfirmed keeps_old_confirmations read_numbers_repeat
   demotes_before_commit leaves_joint_unasked votes_after_restart window_counts_no_bytes
   chunk_timeouts_stay_long hastens_in_vain pre_votes_without_members leaving_leader_never_serves)
 synod_mutants(NAME balance MUTANTS

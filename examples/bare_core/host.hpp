@@ -2,9 +2,11 @@
 // The tutorial's host: it gives events to a Raft core and performs the effects.
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
 #include <deque>
 #include <optional>
+#include <span>
 #include <string>
 #include <utility>
 #include <vector>
@@ -27,7 +29,6 @@ struct host {
   std::string text = ">";  // the state machine: each command is appended
   synod::log_index applied{};
   packet input{};  // the payload of the current event
-  std::deque<synod::completion> synced{};
   std::deque<std::pair<synod::node_id, synod::sealed<wire::message>>> held{};
   std::optional<synod::log_position> accepted_at{};
   synod::error failure{};
@@ -35,7 +36,7 @@ struct host {
   // The effects. None may call `raft.step`.
   disk const& storage() const noexcept { return *store; }
   void write(synod::log_batch const& batch, synod::write_id id) noexcept {
-    synced.push_back(store->write(batch, id, input.commands, input.chunk));
+    store->write(batch, {input.bytes, input.entries}, id);
   }
   void send(synod::node_id to, synod::sealed<wire::message> const& message) noexcept {
     held.emplace_back(to, message);
@@ -50,8 +51,9 @@ struct host {
   // Returns the log position of an accepted request.
   std::optional<synod::log_position> step(auto const& event, synod::instant now) {
     raft.step(event, now, *this);
-    for (; !synced.empty(); synced.pop_front())
-      raft.step(synod::persisted{synced.front()}, now, *this);
+    while (auto const done = store->poll(now)) raft.step(synod::persisted{*done}, now, *this);
+    if (auto const failed = store->failure())
+      raft.step(synod::write_failed{failed->which}, now, *this);
     for (; !held.empty(); held.pop_front()) {
       wire::message const* const open = held.front().second.open(raft.durable_upto());
       if (open == nullptr) break;  // it promises something that is not on disk yet
@@ -61,45 +63,60 @@ struct host {
     return std::exchange(accepted_at, std::nullopt);
   }
   std::optional<synod::log_position> propose(std::string const& command, synod::instant now) {
-    input.commands = {command};
-    return step(synod::propose{.id = {}, .count = 1, .bytes = command.size()}, now);
+    input.bytes.resize(synod::framed_bytes(command.size()));
+    input.entries = 1;
+    synod::frame_entry(std::as_bytes(std::span{command}), input.bytes.data());
+    return step(synod::propose{.id = {}, .count = 1, .bytes = input.bytes.size()}, now);
   }
   void receive(packet const& in, synod::instant now) {
     input = in;
-    auto const entries = static_cast<std::uint32_t>(in.commands.size());
-    step(synod::received<wire::message>{in.from, in.header, entries, in.chunk.size()}, now);
+    step(synod::received<wire::message>{in.from, in.header, in.entries, in.bytes.size()}, now);
   }
   // end step
 
   // begin transmit
   void transmit(synod::node_id to, wire::message const& header) const {
-    packet out{self, to, header, {}, {}};
+    std::optional<synod::payload> data = synod::payload{};
     if (auto const run = core::payload_of(header)) {
-      for (synod::log_index i = run->first.index; i <= run->last; i = next(i)) {
-        if (!store->holds({i, run->first.ballot})) return;  // gone meanwhile: drop the message
-        out.commands.push_back(store->at(i).command);
-      }
+      data = store->read(*run);
     } else if (auto const chunk = core::chunk_of(header)) {
-      if (chunk->at != store->base()) return;
-      out.chunk.assign(store->state.data() + chunk->offset, chunk->count);
+      auto const bytes = store->read_snapshot(*chunk);
+      data = bytes ? std::optional{synod::payload{*bytes, 0}} : std::nullopt;
     }
-    network->push_back(std::move(out));
+    if (!data) return;  // gone meanwhile: drop the message
+    network->push_back({self, to, header, {data->bytes.begin(), data->bytes.end()}, data->entries});
   }
   // end transmit
 
   // begin apply
   void apply() {
-    if (applied < store->base().index) {  // after a restart, or with the leader's snapshot
-      text = store->state;
-      applied = store->base().index;
+    auto const append = [&](std::span<std::byte const> bytes) {
+      text.append(reinterpret_cast<char const*>(bytes.data()), bytes.size());
+    };
+    if (auto const saved = store->snapshot(); saved && applied < saved->at.index) {
+      auto const size = static_cast<std::uint32_t>(saved->bytes);
+      auto const frame = store->read_snapshot({saved->at, 0, size, size}).value();
+      text.clear();
+      append(frame.subspan(synod::frame_overhead));
+      applied = saved->at.index;
     }
-    for (; applied < raft.commit(); applied = next(applied))
-      text += store->at(next(applied)).command;
+    while (applied < raft.commit()) {
+      applied = next(applied);
+      synod::entry_run const run = *store->run_at(applied);
+      if (run.kind != synod::entry_kind::payload) continue;
+      append(synod::payload_reader{store->read({{applied, run.first.ballot}, applied}).value()}
+                 .next());
+    }
   }
   void take_snapshot() const {
-    auto const members = store->configuration_before(next(applied));
-    if (members && store->has(applied))
-      store->keep({{applied, store->at(applied).term}, members->who, text.size()}, text);
+    auto const last = store->run_at(applied);
+    if (!last) return;  // nothing was applied since the last one
+    std::string frame = std::string(synod::frame_overhead, ' ') + text;
+    auto const bytes = std::as_writable_bytes(std::span{frame});
+    std::size_t const size = synod::seal_frame(1, text.size(), bytes).value();
+    auto const who = store->configuration_before(next(applied))->who;
+    store->keep_snapshot({{applied, last->first.ballot}, who, size}, bytes);
+    store->compact(applied);
   }
   // end apply
 };

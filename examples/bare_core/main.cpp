@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "host.hpp"
+#include "synod/raft/check_messages.hpp"
 
 namespace {
 
@@ -50,12 +51,15 @@ struct cluster {
 
 int main() {
   using synod::seconds;
+  // begin checks
+  expect(static_cast<bool>(synod::raft::check_messages<tutorial::wire>()), "no field is lost");
+  // end checks
   // begin election
   cluster group;
   synod::membership founders;
   for (std::uint64_t const id : {1U, 2U, 3U}) founders.add_voter({id});
   for (std::uint64_t const id : {1U, 2U, 3U}) {
-    group.disks[id].bootstrap(founders);
+    expect(group.disks[id].bootstrap(founders).has_value(), "the disk was empty");
     group.start(id);
   }
   group.hosts.at(1).step(synod::campaign_now{}, group.now);  // optional: saves a timeout
@@ -73,7 +77,7 @@ int main() {
   group.leader().take_snapshot();
   group.start(1);  // the entries that it lacks are gone
   group.run(seconds(2));
-  expect(group.disks[1].state == ">ab", "node 1 has installed the new leader's snapshot");
+  expect(group.disks[1].snapshot().has_value(), "node 1 has installed the new leader's snapshot");
 
   for (std::uint64_t const id : {1U, 2U, 3U}) group.start(id);
   group.run(seconds(10));

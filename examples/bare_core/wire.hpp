@@ -2,9 +2,9 @@
 // The tutorial's messages.
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
 #include <optional>
-#include <string>
 #include <vector>
 
 #include "synod/raft.hpp"
@@ -28,8 +28,8 @@ struct wire {
 struct packet {
   synod::node_id from, to;
   wire::message header;
-  std::vector<std::string> commands;
-  std::string chunk;  // of a snapshot
+  std::vector<std::byte> bytes;  // framed commands, or a chunk of a snapshot
+  std::uint32_t entries = 0;
 };
 // end wire
 

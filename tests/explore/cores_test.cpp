@@ -96,6 +96,30 @@ TEST_CASE("Zab is safe in one epoch") {
   check<explored_zab>(1, {.ballot = 1, .outstanding = 1, .followers_restart = true}, {"Z01"});
 }
 
+TEST_CASE("reads on a follower are linearizable", "[.long]") {
+  SECTION("across its restart") {
+    check<explored_raft>(
+        1, {.ballot = 1, .proposals = 1, .reads = 1, .candidates = "1", .follower_read_lives = 2},
+        {"read_numbers_repeat"});
+  }
+  SECTION("with two leaders") {
+    check<explored_raft>(2,
+                         {.ballot = 2,
+                          .reads = 1,
+                          .candidates = "12",
+                          .stale_packets = false,
+                          .follower_read_lives = 1},
+                         {"grants_reads_before_own_entry"});
+  }
+  SECTION("in Paxos") {
+    check<explored_paxos>(1, {.ballot = 1, .proposals = 1, .reads = 2, .follower_read_lives = 1},
+                          {"grant_covers_later_reads"});
+  }
+  SECTION("in Zab") {
+    check<explored_zab>(1, {.ballot = 1, .reads = 1, .candidates = "2", .follower_read_lives = 1});
+  }
+}
+
 TEST_CASE("Raft is safe in up to three terms", "[.long]") {
   SECTION("a proposal and a read") {
     check<explored_raft>(1, {.ballot = 1, .proposals = 1, .outstanding = 1, .reads = 1});

@@ -2,6 +2,7 @@
 // One node of an explored group: a shipped core, its disk, and the messages that wait for the disk.
 #pragma once
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <optional>
@@ -65,7 +66,9 @@ class node {
  public:
   using core_type = raft::core<Config>;
 
-  explicit node(node_id self) : self_(self) {
+  /// It may read as a follower during its first `reading_lives` lives.
+  explicit node(node_id self, std::uint64_t reading_lives = 0)
+      : self_(self), reading_lives_(reading_lives) {
     membership founders;
     for (std::uint64_t id = 1; id <= group_size; ++id) founders.add_voter({id});
     (void)disk_.bootstrap(founders).value();
@@ -75,6 +78,10 @@ class node {
   core_type const& core() const { return core_; }
   disk const& store() const { return disk_; }
   std::size_t held_packets() const { return held_.size(); }
+
+  bool may_read() const {
+    return core_.leads() || (core_.leadership().leader && boots() <= reading_lives_);
+  }
 
   void time_out(effects& out) { step(timer_expired{}, out); }
   void lose_quorum(effects& out) {
@@ -114,6 +121,7 @@ class node {
     fingerprint_visitor fold;
     fold("core", core_.fingerprint());
     fold("read round", core_.observe().reads.round);
+    fold("life", std::min(boots(), reading_lives_ + 1));  // a follower's requests contain it
     fold("disk", hash_of(disk_.image()));
     for (std::uint64_t const content : outstanding_) fold("after a write", content);
     for (held_packet const& each : held_) {
@@ -161,6 +169,8 @@ class node {
     void read_failed(ticket, refusal, std::optional<node_id>) noexcept {}
   };
 
+  std::uint64_t boots() const { return core_.observe().writes.latest().life.value; }
+
   void restart() {
     raft::options const options{
         .self = self_, .election_timeout = election_timeout, .heartbeat = heartbeat};
@@ -181,6 +191,7 @@ class node {
   }
 
   node_id self_;
+  std::uint64_t reading_lives_;
   instant now_;
   core_type core_;
   disk disk_{memory_log{{}, 64}};

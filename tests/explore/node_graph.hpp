@@ -32,6 +32,8 @@ struct bounds {
   bool stale_packets = true;
   /// Whether a follower restarts after each change to its disk. Zab's then forget their elections.
   bool followers_restart = false;
+  /// In so many of its lives, node 3 reads as a follower too.
+  std::uint64_t follower_read_lives = 0;
 };
 
 struct event {
@@ -67,7 +69,9 @@ class node_graph {
 
   explicit node_graph(bounds const& limits) : limits_(limits) {}
 
-  id start(node_id self) { return intern(node<Config>{self}); }
+  id start(node_id self) {
+    return intern(node<Config>{self, self.value == 3 ? limits_.follower_read_lives : 0});
+  }
   vertex const& operator[](id at) const { return vertices_[at]; }
   packet const& packet_of(id which) const { return packets_[which]; }
   std::size_t size() const { return vertices_.size(); }
@@ -112,8 +116,8 @@ class node_graph {
   }
 
   bool perform(node<Config>& at, event const& by, effects& out) const {
-    bool const needs_leader =
-        by.what == event::lose_quorum || by.what == event::propose || by.what == event::read;
+    bool const needs_leader = by.what == event::lose_quorum || by.what == event::propose;
+    if (by.what == event::read && !at.may_read()) return false;
     if (needs_leader && !at.core().leads()) return false;
     if (by.what == event::sync && at.store().outstanding() == 0) return false;
     switch (by.what) {

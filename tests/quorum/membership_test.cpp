@@ -287,7 +287,7 @@ TEST_CASE("a plan lets newcomers catch up before anybody leaves", "[quorum][memb
       {{1}, role_change::removed}, {{2}, role_change::removed}, {{3}, role_change::removed}};
   CHECK(three.toward(nobody).error().code == errc::empty);
   CHECK(three.toward(changes{{{4}, role_change::witness}}).error().code == errc::bad_input);
-  CHECK(three.toward(changes{{{3}, role_change::learner}}).error().code == errc::bad_input);
+  CHECK(three.toward(changes{{{3}, role_change::learner}}).value().is_joint());
   CHECK(joined(three, {{{4}, role_change::voter}}).toward(changes{}).error().code ==
         errc::bad_input);
   CHECK_FALSE(joined(three, {{{4}, role_change::voter}}).following());  // it is left by hand

@@ -174,31 +174,13 @@ TEST_CASE("they fail too when a quorum is silent, or the node stops", "[S16][S37
   }
 }
 
-TEST_CASE("only a leader is asked; the others say who it is") {
+TEST_CASE("a node without a leader rejects a read at once") {
   usual_group g = led_by_1();
-  ticket const read = g.read(2);
-  REQUIRE(g.answer_to(read));
-  CHECK(g.answer_to(read)->reason == refusal::not_leader);
-  CHECK(g.answer_to(read)->leader == node_id{1});
-  CHECK(g.last_effects(2).size() == 1);
   g.cut(3);
   g.pass(seconds(3));
-  CHECK_FALSE(g.answer_to(g.read(3))->leader);
-}
-
-TEST_CASE("eight reads wait, the ninth is told that it is too much", "[O-MEM]") {
-  usual_group g = led_by_1();
-  std::vector<ticket> reads;
-  for (int i = 0; i < 8; ++i) reads.push_back(g.read(1));
-  ticket const ninth = g.read(1);
-  REQUIRE(g.answer_to(ninth));
-  CHECK(g.answer_to(ninth)->reason == refusal::full);
-  CHECK(g.last_effects(1).size() == 1);
-  g.settle();
-  for (ticket const read : reads) CHECK(g.ready(read) == 3);
-  ticket const again = g.read(1);
-  g.settle();
-  CHECK(g.ready(again) == 3);
+  ticket const read = g.read(3);
+  CHECK(g.answer_to(read).value().reason == refusal::not_leader);
+  CHECK_FALSE(g.answer_to(read)->leader);
 }
 
 TEST_CASE("a lost round is asked again with the heartbeat", "[O-LIVE]") {

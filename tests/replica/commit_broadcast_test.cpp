@@ -9,13 +9,13 @@ TEST_CASE("broadcasts_commits: each follower gets each new commit index once, wi
   bool const is_on = GENERATE(false, true);
   stage<notebook, test::client, forwarding_transport> s(3, {}, {.broadcasts_commits = is_on});
   s.lead();
-  s.requests.clear();
+  s.out.clear();
   s.hear(2, acknowledges(s.term(), s.log.last().value));
+  s.hear(3, acknowledges(s.term(), s.log.last().value));
   s.sync();
   std::string notified;
-  for (sent_request const& each : s.requests) {
-    REQUIRE(each.what.type == forwarded_type::commit_index);
-    CHECK(synod::detail::decode_commit(bytes_of(each.bytes)).value().index == s.log.last());
+  for (auto const& each : s.out) {
+    CHECK(each.what.commit == s.log.last());
     notified += std::to_string(each.to.value);
   }
   CHECK(notified == (is_on ? "23" : ""));

@@ -106,6 +106,15 @@ constexpr placed in_votes[] = {
     {"new_half_by_old_voters", "both halves of a joint group have the quorums of the old voters"},
 };
 
+// In what only the host of a bare core uses (probed_core.hpp).
+constexpr placed in_bare_core[] = {
+    {"grants_reads_unconfirmed", "a leader grants a follower's read without a quorum"},
+    {"grants_reads_before_own_entry", "a new leader grants reads at its stale commit index"},
+    {"grant_covers_later_reads", "a reply covers the reads that came after its request"},
+    {"keeps_old_confirmations", "confirmations of an earlier round count for a follower's read"},
+    {"read_numbers_repeat", "a follower numbers its requests anew after a restart"},
+};
+
 constexpr placed in_multi_paxos[] = {
     {"paxos_keeps_own_log", "a leader takes over nobody's log"},
     {"paxos_longest_log", "the longest log is taken over, not that of the highest ballot"},
@@ -275,7 +284,8 @@ int main(int argc, char** argv) {
   bool const changing_zab = judge<test::changing_zab_under_test>(in_changing_zab, only, seconds);
   bool const replica = judge<test::raft_under_test>(in_replica, only, seconds);
   bool const clients = judge<test::raft_under_test>(seen_by_clients, only, seconds);
-  return paxos && caspaxos && election && raft && changes && votes && multi_paxos &&
+  bool const bare = judge<test::raft_by_place_under_test>(in_bare_core, only, seconds);
+  return bare && paxos && caspaxos && election && raft && changes && votes && multi_paxos &&
                  changing_paxos && zab && changing_zab && replica && clients
              ? 0
              : 1;

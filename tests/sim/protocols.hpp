@@ -20,6 +20,7 @@
 #include "tests/caspaxos/model.hpp"
 #include "tests/election/model.hpp"
 #include "tests/paxos/model.hpp"
+#include "tests/sim/probed_core.hpp"
 
 namespace synod::test {
 
@@ -189,7 +190,7 @@ struct raft_by_place : changing_raft_observer<simulated_raft_by_place> {
 };
 
 struct raft_by_place_under_test {
-  using model = replica_model<raft_by_place, adding>;
+  using model = replica_model<probed<raft_by_place>, adding>;
   static constexpr char const* name = "raft-by-place";
   static constexpr sim_demands demands{model::goal, 1, 20, same_release, true};
 };
@@ -205,7 +206,7 @@ struct simulated_plain_raft : raft::with<option::storage<crashable<memory_log>>,
                                          option::pre_vote<false>, option::check_quorum<false>> {};
 
 struct plain_raft_under_test {
-  using model = raft_model<simulated_plain_raft, adding>;
+  using model = replica_model<probed<raft_observer<simulated_plain_raft>>, adding>;
   static constexpr char const* name = "plain-raft";
   static constexpr sim_demands demands{model::goal, 1, 20, settled, true};
 };
@@ -219,7 +220,7 @@ struct multi_paxos_under_test {
 };
 
 struct changing_paxos_under_test {
-  using model = replica_model<changing_raft_observer<simulated_multi_paxos>, adding>;
+  using model = replica_model<probed<changing_raft_observer<simulated_multi_paxos>>, adding>;
   static constexpr char const* name = "changing-paxos";
   static constexpr sim_demands demands{model::goal, 1, 20, same_release, true};
 };
@@ -233,7 +234,7 @@ struct zab_under_test {
 };
 
 struct changing_zab_under_test {
-  using model = replica_model<changing_raft_observer<simulated_zab>, adding>;
+  using model = replica_model<probed<changing_raft_observer<simulated_zab>>, adding>;
   static constexpr char const* name = "changing-zab";
   static constexpr sim_demands demands{model::goal, 1, 20, same_release, true};
 };
@@ -253,7 +254,7 @@ struct observed_zab : raft_observer<simulated_zab> {
 };
 
 struct observed_zab_under_test {
-  using model = replica_model<observed_zab, adding>;
+  using model = replica_model<probed<observed_zab>, adding>;
   static constexpr char const* name = "zab-with-observers";
   static constexpr sim_demands demands{model::goal, 1, 20, settled, true};
 };
@@ -263,7 +264,7 @@ struct simulated_flexible_paxos
     : synod::paxos::with<option::storage<crashable<memory_log>>, option::quorum<writes_by<2>>> {};
 
 struct flexible_paxos_under_test {
-  using model = raft_model<simulated_flexible_paxos, adding>;
+  using model = replica_model<probed<raft_observer<simulated_flexible_paxos>>, adding>;
   static constexpr char const* name = "flexible-paxos";
   static constexpr sim_demands demands{model::goal, 1, 20, settled, true};
 };

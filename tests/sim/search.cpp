@@ -92,6 +92,7 @@ template <class Protocol>
 finding search(request const& r) {
   auto& simulator = test::simulator_of<Protocol>();
   sim_summary summary;
+  test::probed_run.follower_reads = 0;
   double const begin = cpu_seconds();
   double said = begin;
   for (std::uint64_t seed = r.first; seed - r.first < r.seeds; ++seed) {
@@ -114,7 +115,10 @@ finding search(request const& r) {
   std::printf("%s: %s\n%.1f s, %.2f million steps a second, trace hash %016llx\n", Protocol::name,
               summary.text().c_str(), spent, static_cast<double>(summary.steps()) / spent / 1e6,
               static_cast<unsigned long long>(summary.trace_hash()));
-  auto const missing = summary.unmet(Protocol::demands);
+  auto missing = summary.unmet(Protocol::demands);
+  if constexpr (requires { typename Protocol::model::core::is_probed; }) {
+    if (test::probed_run.follower_reads < summary.runs()) missing.push_back("reads on followers");
+  }
   for (std::string const& what : missing) std::printf("TOO LITTLE HAPPENED: %s\n", what.c_str());
   return missing.empty() ? finding::holds : finding::too_little_happened;
 }

@@ -120,8 +120,9 @@ std::optional<next_change> change_toward(node_list const& wanted,
     // The list does not say who leaves for whom, so this continues the change that is under way.
     for (group_member const& one : now.members) {
       peer_location const* const listed = one.joining ? find_node(wanted, one.node) : nullptr;
-      if (listed != nullptr && !listed->learner)
-        first.changes.push_back({one.node, role_change::voter});
+      if (listed == nullptr || listed->learner) continue;
+      first.changes.push_back({one.node, role_change::voter});
+      break;
     }
     return first;
   }

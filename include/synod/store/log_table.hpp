@@ -5,6 +5,7 @@
 #include "synod/base/detail/suspend_macros.inc"
 
 #include <algorithm>
+#include <concepts>
 #include <cstddef>
 #include <cstdint>
 #include <optional>
@@ -24,8 +25,8 @@ namespace synod::inline SYNOD_ABI {
 
 /// Runs, configurations and entries behind `base()`. Look-ups of runs are O(log runs), of
 /// configurations O(configurations), of the newest O(1). Entries are kept in chunks of so many
-/// bytes (`entry_table`).
-template <std::size_t N>
+/// bytes (`entry_table`). With other `Entries` it is a `log_outline`.
+template <std::size_t N, class Entries = entry_table>
 class basic_log_table {
  public:
   static constexpr std::size_t member_capacity = N;
@@ -72,7 +73,9 @@ class basic_log_table {
     }
     return std::nullopt;
   }
-  SYNOD_ALWAYS_INLINE std::optional<payload> read(entry_run const& which) const noexcept {
+  SYNOD_ALWAYS_INLINE std::optional<payload> read(entry_run const& which) const noexcept
+    requires std::same_as<Entries, entry_table>
+  {
     entry_run const* const held = find_run(which.first.index);
     if (held == nullptr || held->first.ballot != which.first.ballot || held->kind != which.kind ||
         which.last > held->last) {
@@ -88,12 +91,7 @@ class basic_log_table {
   /// where it is one of payloads; `who`, where it is a configuration.
   SYNOD_ALWAYS_INLINE void append(entry_run const& added, std::optional<membership> const& who,
                                   std::uint32_t skip, payload entries) {
-    SYNOD_EXPECTS(added.first.index == next(last()), "log: entries follow the last one");
-    if (continues_run(added)) {
-      runs_.back().last = added.last;
-    } else {
-      begin_run(added, who);
-    }
+    extend_runs(added, who);
     if (added.kind != entry_kind::payload) return entries_.append_empty(added.length());
     SYNOD_EXPECTS(entries.entries >= skip + added.length(), "log: the payload lacks entries");
     if (entries.entries == added.length() && entries_.try_append(entries)) return;
@@ -101,6 +99,16 @@ class basic_log_table {
     std::byte const* at = entries.bytes.data();
     for (std::uint32_t i = 0; i < skip; ++i) at += framed_bytes(framed_length(at));
     entries_.append_framed(at, added.length());
+  }
+
+  /// For a `log_outline`: appends one entry that is on disk. `bytes` is the size of a command,
+  /// without its length field.
+  void append_stored(log_position at, entry_kind kind, std::size_t bytes,
+                     std::optional<membership> const& who = {})
+    requires(!std::same_as<Entries, entry_table>)
+  {
+    extend_runs({at, at.index, kind}, who);
+    entries_.append_size(kind == entry_kind::payload ? framed_bytes(bytes) : 0);
   }
 
   /// Drops i, above the base, and what is behind it.
@@ -156,6 +164,15 @@ class basic_log_table {
     return std::upper_bound(runs_.data(), runs_.data() + runs_.size(), i, begins_after) - 1;
   }
 
+  SYNOD_ALWAYS_INLINE void extend_runs(entry_run const& added,
+                                       std::optional<membership> const& who) {
+    SYNOD_EXPECTS(added.first.index == next(last()), "log: entries follow the last one");
+    if (continues_run(added)) {
+      runs_.back().last = added.last;
+    } else {
+      begin_run(added, who);
+    }
+  }
   bool continues_run(entry_run const& added) const noexcept {
     return !runs_.empty() && added.kind != entry_kind::configuration &&
            runs_.back().first.ballot == added.first.ballot && runs_.back().kind == added.kind;
@@ -171,7 +188,7 @@ class basic_log_table {
   log_position base_;
   std::vector<entry_run> runs_;
   std::vector<configuration> configurations_;
-  entry_table entries_;
+  Entries entries_;
 };
 
 using log_table = basic_log_table<max_group_size>;
