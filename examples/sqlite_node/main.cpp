@@ -126,7 +126,6 @@ struct node {
     for (auto const& [id, text] : change.addresses())
       host.net().addresses[id] = parse_address(text).value();
   }
-  // begin apply
   void apply() {
     store& log = host.store();
     synod::snapshot_info const saved = log.snapshot().value_or(synod::snapshot_info{});
@@ -152,7 +151,6 @@ struct node {
     log.keep_snapshot({at, log.configuration_before(next(applied))->who, frame.size()}, frame);
     log.compact({applied.value - 20});  // followers that are a little behind need no snapshot
   }
-  // end apply
   void respond() {
     if (read && *read <= applied) {
       read.reset();

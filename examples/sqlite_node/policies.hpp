@@ -90,8 +90,6 @@ struct protobuf_messages {
   }
 };
 
-// begin core
 using store = synod::indexed_log<sqlite_records>;
 using core = synod::raft::core<
     synod::raft::with<synod::option::storage<store>, synod::option::message<protobuf_messages>>>;
-// end core

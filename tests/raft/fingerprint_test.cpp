@@ -64,9 +64,9 @@ TEST_CASE("these are all the members of the state") {
   // A new one does not compile here, and then wants its place below.
   auto const [options, random, writes, term, vote, term_write, log, on_disk, in_force, all_vote,
               place_of_self, quorums, role, has_restarted, quick_elections,
-              transfer_heartbeats_left, chose_successor, leader, commit,
+              transfer_heartbeats_left, chose_successor, has_follower_reads, leader, commit,
               randomized_election_timeout, deadline, incoming, votes, term_start, peers,
-              last_contact, reads, successor] = leading();
+              last_contact, successor, reads] = leading();
   CHECK(options.self == node_id{1});
   CHECK(peers.size() == max_group_size);
 }
@@ -132,6 +132,15 @@ TEST_CASE("what a leader thinks of its followers shows") {
   CHECK(shows(handing_over, [](state& x) { x.successor = {}; }));
   CHECK(shows(leading(), [](state& x) { x.reads.at = {9}; }));
   CHECK(shows(leading(), [](state& x) { x.reads.waiting.push_back({7}); }));
+  CHECK(shows(following(), [](state& x) { x.reads.waiting.push_back({7}); }));
+  CHECK(shows(leading(), [](state& x) { x.has_follower_reads = true; }));
+  state asked = leading();
+  asked.has_follower_reads = true;
+  asked.reads.waiting.push_back({7});
+  CHECK(shows(asked, [](state& x) { x.peers[1].read_request = 1; }));
+  CHECK(shows(asked, [](state& x) { x.peers[1].confirms_followers = true; }));
+  CHECK(shows(asked, [](state& x) { x.reads.rounds_after_followers = 1; }));
+  CHECK(shows(asked, [](state& x) { x.reads.unsent = 1; }));
 }
 
 TEST_CASE("a candidate's votes show") {

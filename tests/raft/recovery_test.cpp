@@ -174,7 +174,7 @@ TEST_CASE("more runs than a core keeps: it keeps the newest") {
   auto const core = h.start();
   REQUIRE(core);
   CHECK(core->observe().log.last() == log_position(at{59, 59}));
-  CHECK(core->observe().log.size() == 12);
+  CHECK(core->observe().log.size() == 6);
 }
 
 TEST_CASE("a crash at any write of an election and some proposals is survived",

@@ -27,7 +27,7 @@ std::vector<impossible> impossible_messages() {
   message const append = appends(9, at{2, 1}, 1, 2);
   message const vote = asks_for_vote(9, at{2, 1});
   auto const as_it_is = [](message&) {};
-  add("an unknown verb", vote, 0, [](message& f) { f.type = static_cast<message_type>(11); });
+  add("an unknown verb", vote, 0, [](message& f) { f.type = static_cast<message_type>(13); });
   add("an unknown verb", vote, 0, [](message& f) { f.type = static_cast<message_type>(255); });
   add("an unknown kind", append, 2, [](message& f) { f.kind = static_cast<entry_kind>(3); });
   add("a term beyond its limit", vote, 0, [](message& f) { f.term = {max_ballot + 1}; });

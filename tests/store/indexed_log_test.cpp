@@ -85,14 +85,15 @@ bool is_whole(test_disk& disk) {
   if (!recovered) return false;
   auto const entries = log.read({{{3}, {5}}, {4}});
   auto const saved = log.read_snapshot({{{3}, {5}}, 0, 27, 27});
-  if (!entries || !saved) return REQUIRE(log.failure()), false;
+  REQUIRE(log.failure().has_value() == (!entries || !saved));
+  if (log.failure()) return false;
   CHECK(std::string(reinterpret_cast<char const*>(entries->bytes.data()), 10) ==
         std::string("\1\0\0\0b\1\0\0\0c", 10));
   CHECK(std::vector(saved->begin(), saved->end()) == state_frame());
   CHECK((recovered->life == life{3} && recovered->hard.words[2] == 7 &&
          recovered->commit == log_index{3}));
   CHECK(log.base() == log_position{{2}, {5}});
-  CHECK(log.configuration_before({5}).value().who.find({1}) != nullptr);
+  CHECK(log.configuration_before({5}).value().who.members.size() == 1);
   return true;
 }
 

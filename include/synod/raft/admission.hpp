@@ -23,14 +23,15 @@ namespace synod::inline SYNOD_ABI::detail {
 /// Null if this node may append entries.
 template <class System, std::size_t N>
 rejection const* why_not_leading(raft::state<System, N> const& s) noexcept {
-  if (s.role != raft::role::leader) return s.deadline ? &does_not_lead : &has_stopped;
-  return s.successor != node_id{} ? &hands_over : nullptr;
+  if (s.role != raft::role::leader)
+    return s.deadline ? &rejections::does_not_lead : &rejections::has_stopped;
+  return s.successor != node_id{} ? &rejections::hands_over : nullptr;
 }
 
 /// The leader that a rejection names. During a transfer, the next one is not known yet.
 template <class System, std::size_t N>
 std::optional<node_id> whom_to_ask(raft::state<System, N> const& s) noexcept {
-  return why_not_leading(s) == &hands_over ? std::nullopt : s.leader;
+  return why_not_leading(s) == &rejections::hands_over ? std::nullopt : s.leader;
 }
 
 /// Null if the proposal is accepted.
@@ -38,12 +39,12 @@ template <class System, std::size_t N>
 inline rejection const* rejection_of(raft::state<System, N> const& s,
                                      propose const& proposal) noexcept {
   if (rejection const* const no = why_not_leading(s)) return no;
-  if (proposal.bytes > s.options.max_message_bytes) return &too_many_bytes;
-  if (proposal.count > s.options.max_uncommitted) return &too_many_entries;
-  if (s.writes.full()) return &too_many_writes;
+  if (proposal.bytes > s.options.max_message_bytes) return &rejections::too_many_bytes;
+  if (proposal.count > s.options.max_uncommitted) return &rejections::too_many_entries;
+  if (s.writes.full()) return &rejections::too_many_writes;
   std::uint64_t const last = s.log.last_index().value + proposal.count;
   bool const has_room = last - s.commit.value <= s.options.max_uncommitted && last <= max_index;
-  return has_room ? nullptr : &too_much_uncommitted;
+  return has_room ? nullptr : &rejections::too_much_uncommitted;
 }
 
 /// Whether `asked` would make a voter leave or become a learner only once the new voters of another
@@ -71,7 +72,7 @@ std::optional<rejection> rejection_of(raft::state<System, N> const& s,
     return rejection{kind, {errc::refused, what}};
   };
   if (rejection const* const found = why_not_leading(s)) return *found;
-  if (s.writes.full()) return too_many_writes;
+  if (s.writes.full()) return rejections::too_many_writes;
   if (!may_configure(s))
     return no(refusal::full,
               "raft: the last configuration, or this leader's first entry, is not committed yet");

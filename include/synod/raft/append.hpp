@@ -167,7 +167,8 @@ SYNOD_NOINLINE void broadcast_commit(auto& node) noexcept {
   auto const& s = node.state;
   node.for_each_peer([&](std::size_t place) {
     progress const& peer = s.peers[place];
-    if (peer.state != replication_state::replicate || peer.next_index <= s.commit) return;
+    if (peer.state == replication_state::snapshot) return;
+    if (peer.state == replication_state::replicate && peer.next_index <= s.commit) return;
     node.send(node.peer(place), node.needs_nothing(), message_type::append, [&](auto& notice) {
       notice.yes = true;
       notice.position = {s.commit, s.term};

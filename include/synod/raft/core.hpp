@@ -191,7 +191,7 @@ class core {
     if (!snapshot_reader<storage> && f.type == message_type::snapshot)
       return drop(errc::refused, "raft: the storage cannot install a snapshot");
     if (s_.writes.full() && (f.term > s_.term || needs_write(f.type))) [[unlikely]]
-      return detail::report_drop(host, event.from, detail::too_many_writes.why);
+      return detail::report_drop(host, event.from, detail::rejections::too_many_writes.why);
     if (f.term > s_.term && !names_next_term(f)) [[unlikely]]
       enter_term(node, f.term);
     if (f.type == message_type::append) return handle_append(node, event.from, f);
@@ -288,10 +288,11 @@ class core {
   template <log_host<core> Host>
     requires read_host<Host>
   void step(read_index const& read, instant now, Host& host) noexcept {
-    auto const* const no = !is_running()                          ? &detail::has_stopped
-                           : !s_.leader                           ? &detail::lost_leader
-                           : !s_.reads.waiting.push_back(read.id) ? &detail::too_many_tickets
-                                                                  : nullptr;
+    auto const* const no = !is_running() ? &detail::rejections::has_stopped
+                           : !s_.leader  ? &detail::rejections::lost_leader
+                           : !s_.reads.waiting.push_back(read.id)
+                               ? &detail::rejections::too_many_tickets
+                               : nullptr;
     if (no != nullptr) return detail::refuse_read(host, read.id, *no, s_.leader);
     step_context<Config, Host> node{s_, host, now};
     leads() ? start_read(node) : start_follower_read(node);

@@ -44,8 +44,10 @@ inline void start_follower_read(auto& node) noexcept {
 /// Called by the timer while reads wait. Repeats the request, or gives up.
 SYNOD_NOINLINE void retry_follower_reads(auto& node) noexcept {
   auto& s = node.state;
-  if (!s.leader || node.now >= *s.deadline) return node.fail_reads(detail::lost_leader, {});
-  if (node.now >= s.reads_expire_at()) return node.fail_reads(detail::read_timed_out, s.leader);
+  if (!s.leader || node.now >= *s.deadline)
+    return node.fail_reads(detail::rejections::lost_leader, {});
+  if (node.now >= s.reads_expire_at())
+    return node.fail_reads(detail::rejections::read_timed_out, s.leader);
   if (node.now >= s.read_retry_at()) request_read_index(node);
 }
 

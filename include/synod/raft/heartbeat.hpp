@@ -43,7 +43,7 @@ inline void send_heartbeats(step_context<Config, Host>& node) noexcept {
   if constexpr (Config::check_quorum) {
     if (!is_quorum_active(s, node.now) || !is_disk_active(s, node.now)) {
       forget_leader(s, node.now);
-      return node.fail_reads(detail::lost_leader, {});
+      return node.fail_reads(detail::rejections::lost_leader, {});
     }
     if (s.writes.outstanding() == 0) s.last_contact[s.own_place()] = node.now;
   }

@@ -72,7 +72,7 @@ struct step_context {
     }
     host.write(b, id);
     if (is_new_term && SYNOD_MUTANT(R21, true, false))
-      fail_reads(detail::lost_leader, state.leader);
+      fail_reads(detail::rejections::lost_leader, state.leader);
   }
   SYNOD_NOINLINE void write_hard_state() noexcept {
     batch b;
@@ -149,7 +149,7 @@ struct step_context {
     state.role = role::follower;
     state.leader.reset();
     state.deadline.reset();
-    fail_reads(detail::has_stopped, {});
+    fail_reads(detail::rejections::has_stopped, {});
     host.stopped(why);
   }
 };

@@ -16,6 +16,7 @@ struct rejection {
   error why;
 };
 
+namespace rejections {
 inline constexpr rejection has_stopped{refusal::stopped,
                                        {errc::refused, "raft: this node has stopped"}};
 inline constexpr rejection does_not_lead{refusal::not_leader,
@@ -38,6 +39,7 @@ inline constexpr rejection too_much_uncommitted{
 inline constexpr rejection too_many_tickets{
     refusal::full,
     {errc::exhausted, "raft: no room for this ticket; take the tickets of reads from a counter"}};
+}  // namespace rejections
 
 /// A host gets the sentence if its function has a fourth parameter.
 template <class Host>
