@@ -115,15 +115,25 @@ class network {
     friend endpoint;
     struct segment {
       instant due;
-      std::uint64_t stamp = 0;
       adapters::byte_buffer frames;  // empty: the end of the stream
+    };
+    /// The stamp of the frames that end at or before this offset in the stream.
+    struct stamp_mark {
+      std::uint64_t end = 0;
+      std::uint64_t stamp = 0;
     };
 
     route& path() const { return owner_.net_.between(owner_.host_, other_->owner_.host_); }
     void wake() override {
-      if (frames_ != 1) return;
-      if (owner_.tap_ != nullptr) stamp_ = owner_.tap_->stamp(*owner_.run_);
-      flush_later();
+      if (owner_.tap_ != nullptr)
+        stamps_.push_back({sent_bytes_ + out_.size(), owner_.tap_->stamp(*owner_.run_)});
+      if (frames_ == 1) flush_later();
+    }
+    /// For the next frame that arrives at the other end.
+    std::uint64_t take_stamp(std::size_t frame_bytes) {
+      arrived_bytes_ += frame_bytes;
+      while (stamps_.size() > 1 && stamps_.front().end < arrived_bytes_) stamps_.pop_front();
+      return stamps_.empty() ? 0 : stamps_.front().stamp;
     }
     void flush_later() {
       world_.at(owner_.busy_until(), [this] { owner_.is_busy() ? flush_later() : try_flush(); });
@@ -158,7 +168,8 @@ class network {
         due = std::min(due + duration{frames.size() * path().ns_per_byte}, path().slow_until);
       path().carried += frames.size();
       if (in_flight_.empty()) world_.at(due, [this] { deliver(); });
-      in_flight_.push_back({due, stamp_, std::move(frames)});
+      sent_bytes_ += frames.size();
+      in_flight_.push_back({due, std::move(frames)});
     }
     void deliver() {
       if (other_->stage == link_stage::closed) return in_flight_.clear();
@@ -180,9 +191,10 @@ class network {
             adapters::scan_frame(bytes, stage == link_stage::open ? options_.max_frame_bytes
                                                                   : adapters::max_hello_bytes);
         if (!found || found->size == 0) return world_.fail("wire: an unreadable frame");
+        std::uint64_t const stamp = other_->take_stamp(found->size);
         auto const deliver = [&](frame_kind kind, std::span<std::byte const> body) {
           auto const tapped = [&] {
-            return tapped_frame{*other_->owner_.run_, *owner_.run_, arrived.stamp, kind, body};
+            return tapped_frame{*other_->owner_.run_, *owner_.run_, stamp, kind, body};
           };
           if (owner_.tap_ != nullptr) owner_.tap_->before_frame(tapped());
           auto const bad = owner_.events_.on_frame(*this, kind, body);
@@ -215,7 +227,9 @@ class network {
     world& world_;
     link* other_ = nullptr;
     std::list<segment> in_flight_;
-    std::uint64_t stamp_ = 0;
+    std::list<stamp_mark> stamps_;
+    std::uint64_t sent_bytes_ = 0;
+    std::uint64_t arrived_bytes_ = 0;
     std::uint64_t timers_ = 0;
     instant heard_;
     bool has_sent_ = false;
