@@ -160,7 +160,23 @@ TEST_CASE("jitter is drawn after the cap, so that it still spreads pauses there"
   };
   CHECK(mean_at_cap(backoff_jitter::full) == Catch::Approx(50).margin(2));
   CHECK(mean_at_cap(backoff_jitter::equal) == Catch::Approx(75).margin(1));
-  CHECK(mean_at_cap(backoff_jitter::fifth) == Catch::Approx(100).margin(1));
+  CHECK(mean_at_cap(backoff_jitter::fifth) == Catch::Approx(90).margin(1));
+}
+
+TEST_CASE("no pause exceeds the cap, with any jitter") {
+  auto const jitter = GENERATE(backoff_jitter::none, backoff_jitter::full, backoff_jitter::equal,
+                               backoff_jitter::decorrelated, backoff_jitter::fifth);
+  splitmix64 random{5};
+  // The last cap rounds up as a double.
+  for (std::uint64_t const cap : {1ULL, 7ULL, 10'000'000'000ULL, (1ULL << 60) - 1}) {
+    auto backoff = exponential_backoff::make({.base = duration{cap / 9 + 1},
+                                              .cap = duration{cap},
+                                              .multiplier = 1.05,
+                                              .jitter = jitter})
+                       .value();
+    for (int i = 0; i < 300; ++i) REQUIRE(backoff.next(random).ns <= cap);
+    CHECK(backoff.ceiling().ns == cap);
+  }
 }
 
 TEST_CASE("backoff refuses what would not back off") {

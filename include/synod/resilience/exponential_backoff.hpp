@@ -19,12 +19,12 @@ enum class backoff_jitter : std::uint8_t {
   full,          ///< from 0 to t: the least work for the server; no pause at all is legal
   equal,         ///< from t / 2 to t
   decorrelated,  ///< from the base to three times the last pause, at most the cap
-  fifth,         ///< from 0.8 t to 1.2 t, also beyond the cap (gRPC, A6)
+  fifth,         ///< from 0.8 t to 1.2 t (gRPC, A6) or to the cap, if that is less
 };
 
 struct backoff_options {
   any_duration base = milliseconds(100);  ///< t of the first pause
-  any_duration cap = seconds(10);         ///< the greatest t
+  any_duration cap = seconds(10);         ///< the longest pause, with any jitter
   double multiplier = 2;                  ///< from one t to the next
   backoff_jitter jitter = backoff_jitter::full;
 };
@@ -61,20 +61,23 @@ class exponential_backoff {
       case backoff_jitter::none: return {t};
       case backoff_jitter::full: return {random.below(t + 1)};
       case backoff_jitter::equal: return {t / 2 + random.below(t - t / 2 + 1)};
-      case backoff_jitter::fifth: return {t * 4 / 5 + random.below(t * 2 / 5 + 1)};
+      case backoff_jitter::fifth: {
+        std::uint64_t const least = t - t / 5;
+        return {least + random.below(capped(t + t / 5) - least + 1)};
+      }
       case backoff_jitter::decorrelated: break;
     }
     // Drawn first and capped then, as AWS has it: long pauses gather at the cap.
     std::uint64_t const base = options_.base.ns;
     std::uint64_t const drawn = base + random.below(3 * last_pause_ - base + 1);
-    last_pause_ = drawn < options_.cap.ns ? drawn : options_.cap.ns;
+    last_pause_ = capped(drawn);
     return {last_pause_};
   }
 
   /// t of the next pause.
   constexpr duration ceiling() const noexcept {
     auto const whole = static_cast<std::uint64_t>(ceiling_);
-    return {whole + (ceiling_ - static_cast<double>(whole) >= 0.5 ? 1 : 0)};
+    return {capped(whole + (ceiling_ - static_cast<double>(whole) >= 0.5 ? 1 : 0))};
   }
 
   /// After a success: the next pause is a first one.
@@ -85,6 +88,10 @@ class exponential_backoff {
  private:
   constexpr explicit exponential_backoff(backoff_options const& options) noexcept
       : options_(options) {}
+
+  constexpr std::uint64_t capped(std::uint64_t ns) const noexcept {
+    return ns < options_.cap.ns ? ns : options_.cap.ns;
+  }
 
   backoff_options options_;
   double ceiling_ = static_cast<double>(options_.base.ns);
