@@ -199,12 +199,12 @@ TEST_CASE("deadlines outlast changes of the others", "[balance]") {
   CHECK(light <= 21);
 }
 
-TEST_CASE("a new weight counts from the next pick of the backend on", "[balance]") {
+TEST_CASE("a new weight counts from the next pick on", "[balance]") {
   auto pool = balancer_of<earliest_deadline>({{1}, {2}});
   CHECK(picks(pool, 3) == "bab");
   REQUIRE(pool.set_weight(0, 2).code == synod::errc::ok);
   REQUIRE(pool.set_weight(1, 1).code == synod::errc::ok);
-  CHECK(picks(pool, 7) == "babaaba");  // b is still due at 1.5, a at 2
+  CHECK(picks(pool, 7) == "abaabaa");  // both had a whole step to wait
 }
 
 TEST_CASE("weights may change by any factor", "[balance]") {

@@ -17,8 +17,8 @@ namespace synod::inline SYNOD_ABI {
 /// longest. This is Envoy's round robin with weights, in its order (EdfScheduler). The order of
 /// gRPC is `static_stride`. Any weights, exactly in proportion over time. O(log n).
 ///
-/// Backends that come and go leave the deadlines of the others alone. A weight counts from the
-/// backend's next pick on.
+/// Backends that come and go leave the deadlines of the others alone. A new weight counts
+/// immediately.
 class earliest_deadline : public plain_policy {
   auto weights(instant now) const noexcept {
     return [this, now](backend_state const& one) { return slow_start_.weight_of(one, now); };
@@ -33,16 +33,16 @@ class earliest_deadline : public plain_policy {
   };
 
   explicit earliest_deadline(options const& given) noexcept
-      : schedule_(given.start), slow_start_(given.slow_start) {}
+      : schedule_(given.start, given.slow_start.window), slow_start_(given.slow_start) {}
 
   static constexpr error check(options const& given) noexcept { return given.slow_start.check(); }
 
   bool reserve(std::uint32_t backends) noexcept { return schedule_.reserve(backends); }
   void regroup(backend_group const& group, instant now) noexcept {
-    schedule_.regroup(group, weights(now));
+    schedule_.regroup(group, now, weights(now));
   }
   std::uint32_t pick(backend_group const& group, instant now, splitmix64&) noexcept {
-    return schedule_.pick(group, weights(now));
+    return schedule_.pick(group, now, weights(now));
   }
 
  private:

@@ -24,11 +24,15 @@ namespace synod::inline SYNOD_ABI {
 /// A backend that fails at once is never busy and would get the more requests, if the load balancer
 /// did not eject it.
 class least_request : public plain_policy {
-  auto weights(instant now) const noexcept {
+  auto weights(instant now) noexcept {
     return [this, now](backend_state const& one) {
       double const requests = one.active + 1.0;
       double const weight = slow_start_.weight_of(one, now);
-      return weight / (bias_ == 1.0 ? requests : SYNOD_STD(pow)(requests, bias_));
+      double const divisor = bias_ == 1.0 ? requests : SYNOD_STD(pow)(requests, bias_);
+      if (divisor > detail::deadline_schedule::many) [[unlikely]] {
+        had_burst_ = true;
+      }
+      return weight / divisor;
     };
   }
 
@@ -42,7 +46,9 @@ class least_request : public plain_policy {
   };
 
   explicit least_request(options const& given) noexcept
-      : bias_(given.bias), slow_start_(given.slow_start), schedule_(given.start) {}
+      : bias_(given.bias),
+        slow_start_(given.slow_start),
+        schedule_(given.start, given.slow_start.window) {}
 
   static constexpr error check(options const& given) noexcept {
     bool const is_bias = given.bias == 0 || (is_backend_weight(given.bias) && given.bias <= 10);
@@ -63,17 +69,32 @@ class least_request : public plain_policy {
         equal_from = detail::max(equal_from, one.healthy_since + slow_start_.window);
       }
     }
-    if (equal_from != instant{}) schedule_.regroup(group, weights(now));
+    if (equal_from != instant{}) schedule_.regroup(group, now, weights(now));
   }
 
   std::uint32_t pick(backend_group const& group, instant now, splitmix64& random) noexcept {
-    if (now.ns < equal_from_[group.zone].ns) return schedule_.pick(group, weights(now));
+    if (now.ns < equal_from_[group.zone].ns) return schedule_.pick(group, now, weights(now));
     return detail::better_of_two(
         group, random, [&](std::uint32_t number) { return group.backends[number].active; });
   }
 
+  /// A deadline that was set during a burst must not outlast it.
+  void finished(std::uint32_t number, backend_state const& backend, duration, call_outcome,
+                instant now) noexcept {
+    if (had_burst_) [[unlikely]] {
+      check_idle(number, backend, now);
+    }
+  }
+
  private:
+  SYNOD_NOINLINE void check_idle(std::uint32_t number, backend_state const& backend,
+                                 instant now) noexcept {
+    if (backend.active != 0) return;
+    schedule_.weight_rose(number, backend.zone, slow_start_.weight_of(backend, now));
+  }
+
   double bias_;
+  bool had_burst_ = false;  // a deadline was ever set many steps ahead
   synod::slow_start slow_start_;
   detail::deadline_schedule schedule_;
   std::array<instant, max_backend_zones> equal_from_{};  // when all weigh the same

@@ -24,7 +24,7 @@ struct slow_start {
   any_duration window{};
   /// 1: linear; more: faster at first.
   double aggression = 1.0;
-  /// From 0.01 to 1. Less would keep it from being picked long after the window.
+  /// From 0.01 to 1.
   double min_weight = 0.1;
   /// A second by Envoy's documentation; a millisecond in its code.
   any_duration step = seconds(1);

@@ -29,13 +29,13 @@ class static_stride : public plain_policy {
  public:
   struct options {
     /// Where the sequence begins, modulo 2^32. gRPC draws it; give every client its own,
-    /// `random()`.
+    /// `random()`. A place that the sequence skips is replaced by a random one that it does not.
     std::uint64_t start = 0;
   };
 
   static constexpr bool zero_weight_is_unknown = true;
 
-  explicit static_stride(options const& given) noexcept {
+  explicit static_stride(options const& given) noexcept : start_(given.start) {
     sequence_.fill(static_cast<std::uint32_t>(given.start));
   }
 
@@ -47,6 +47,25 @@ class static_stride : public plain_policy {
   }
 
   void regroup(backend_group const& group, instant) noexcept {
+    set_strides(group);
+    if (std::exchange(begun_[group.zone], true) || start_ == 0) return;
+    // Walking on from a skipped place would favour the backends that follow long gaps.
+    std::uint32_t& sequence = sequence_[group.zone];
+    splitmix64 random{start_};
+    while (!is_picked(group, sequence)) sequence = static_cast<std::uint32_t>(random());
+  }
+
+  std::uint32_t pick(backend_group const& group, instant, splitmix64&) noexcept {
+    for (;;) {
+      std::uint32_t const sequence = sequence_[group.zone]++;
+      if (is_picked(group, sequence)) return group.numbers[sequence % group.size];
+    }
+  }
+
+ private:
+  static constexpr std::uint16_t full = 65535;
+
+  void set_strides(backend_group const& group) noexcept {
     // Floats and doubles as gRPC has them: the rounding is part of the order.
     double sum = 0;
     float greatest = 0;
@@ -76,21 +95,14 @@ class static_stride : public plain_policy {
     }
   }
 
-  std::uint32_t pick(backend_group const& group, instant, splitmix64&) noexcept {
-    std::uint32_t& sequence = sequence_[group.zone];
-    for (;;) {
-      std::uint32_t const place = sequence % group.size;
-      std::uint64_t const round = sequence / group.size;
-      ++sequence;
-      std::uint64_t const stride = strides_[group.first + place];
-      // The offset keeps neighbours of equal weight from sitting out the same rounds.
-      std::uint64_t const offset = std::uint64_t{place} * (full / 2);
-      if ((stride * round + offset) % full >= full - stride) return group.numbers[place];
-    }
+  bool is_picked(backend_group const& group, std::uint32_t sequence) const noexcept {
+    std::uint32_t const place = sequence % group.size;
+    std::uint64_t const round = sequence / group.size;
+    std::uint64_t const stride = strides_[group.first + place];
+    // The offset keeps neighbours of equal weight from sitting out the same rounds.
+    std::uint64_t const offset = std::uint64_t{place} * (full / 2);
+    return (stride * round + offset) % full >= full - stride;
   }
-
- private:
-  static constexpr std::uint16_t full = 65535;
 
   // Half away from zero; never above what fits, nor below 0.
   static std::uint16_t whole(double x) noexcept {
@@ -99,6 +111,8 @@ class static_stride : public plain_policy {
 
   detail::shared_array<std::uint16_t> strides_;  // of all groups
   std::array<std::uint32_t, max_backend_zones> sequence_;
+  std::array<bool, max_backend_zones> begun_{};
+  std::uint64_t start_;
 };
 
 }  // namespace synod::inline SYNOD_ABI
