@@ -54,3 +54,15 @@ TEST_CASE("in a deque policies stay where they are") {
 }
 
 }  // namespace
+
+TEST_CASE("a second start and an unknown host are contract violations") {
+  synod::retry_policy const retry;
+  auto call = synod::resilient(1, retry);
+  REQUIRE(call.start({})[0].what == synod::call_action::send);
+  CHECK(violation_of([&] { (void)call.start({}); }) == "resilient: a call is started once");
+
+  std::vector<synod::outlier_host> hosts(2);
+  synod::splitmix64 random{1};
+  CHECK(violation_of([&] { synod::outlier_detector{}.failed(hosts, 2, {}, random); }) ==
+        "outlier_detector: host index out of range");
+}
