@@ -50,11 +50,23 @@ class SynodConan(ConanFile):
         numbers = re.findall(r"#define SYNOD_VERSION_(?:MAJOR|MINOR|PATCH) (\d+)", header)
         self.version = ".".join(numbers)
 
+    @property
+    def _is_header_only(self):
+        return bool(self.options.get_safe("header_only"))
+
+    def _has(self, component):
+        return not self.options.algorithms_only and bool(self.options.get_safe(f"with_{component}"))
+
     def configure(self):
-        self.package_type = "header-library" if self.options.header_only else "static-library"
+        # Conan deduces a header library from the option, but no static one, and warns if a recipe has both.
+        if not self._is_header_only:
+            self.options.rm_safe("header_only")
+            self.package_type = "static-library"
+        if self._has("rocksdb"):
+            self.options["rocksdb/*"].use_rtti = True  # the adapter derives from RocksDB's classes
 
     def layout(self):
-        if self.options.header_only:
+        if self._is_header_only:
             basic_layout(self, src_folder=".")
         else:
             cmake_layout(self)
@@ -72,10 +84,9 @@ class SynodConan(ConanFile):
             self._needs("range-v3/[>=0.12.0 <0.13]")
         if self.options.with_rocksdb:
             self._needs("rocksdb/[>=7.8 <11.9]")
-        if self.options.with_tls:
-            self._needs("openssl/[>=3.0 <4.1]")
-        if self.options.with_etcd:  # brings the protobuf that it was built with
+        if self.options.with_etcd:
             self._needs("grpc/[>=1.51 <2]")
+            self._needs("protobuf/[>=3.21]")  # the version that gRPC chose; a shared gRPC does not pass it on
         if self.options.with_redis:
             self._needs("hiredis/[>=0.14 <2]")
         if self.options.with_zookeeper:
@@ -83,13 +94,21 @@ class SynodConan(ConanFile):
         if self.options.with_consul or self.options.with_kubernetes:
             self._needs("libcurl/[>=7.80 <9]")
             self._needs("nlohmann_json/[>=3.11 <4]")
+        if self.options.with_tls:  # last: the first range decides, and that of gRPC or libcurl may be narrower
+            self._needs("openssl/[>=3.0 <4.1]")
 
     def validate(self):
         check_min_cppstd(self, 20)
         oldest = {"gcc": "12", "clang": "16"}.get(str(self.settings.compiler))
         if oldest and Version(self.settings.compiler.version) < oldest:
             raise ConanInvalidConfiguration(f"synod needs {self.settings.compiler} {oldest} or newer")
-        if not self.options.header_only:
+        if self._has("rocksdb"):
+            rocksdb = self.dependencies["rocksdb"].options
+            if not rocksdb.get_safe("use_rtti", True):
+                raise ConanInvalidConfiguration("synod: with_rocksdb=True needs -o 'rocksdb/*:use_rtti=True'")
+            if rocksdb.get_safe("shared"):  # that package has only the C header
+                raise ConanInvalidConfiguration("synod: with_rocksdb=True needs -o 'rocksdb/*:shared=False'")
+        if not self._is_header_only:
             if self.options.algorithms_only:
                 raise ConanInvalidConfiguration("synod: header_only=False needs algorithms_only=False")
             if not self.options.with_asio:
@@ -98,11 +117,11 @@ class SynodConan(ConanFile):
                 raise ConanInvalidConfiguration("synod: header_only=False needs Linux or macOS")
 
     def package_id(self):
-        if self.info.options.header_only:
+        if self.info.options.get_safe("header_only"):
             self.info.clear()
 
     def generate(self):
-        if self.options.header_only:
+        if self._is_header_only:
             return
         CMakeDeps(self).generate()
         toolchain = CMakeToolchain(self)
@@ -112,13 +131,13 @@ class SynodConan(ConanFile):
         toolchain.generate()
 
     def build(self):
-        if not self.options.header_only:
+        if not self._is_header_only:
             cmake = CMake(self)
             cmake.configure()
             cmake.build()
 
     def package(self):
-        if not self.options.header_only:
+        if not self._is_header_only:
             CMake(self).install()
             rmdir(self, os.path.join(self.package_folder, "share"))  # Conan generates the CMake package
         # All headers, whatever the options: one header-only package serves every consumer.
@@ -155,7 +174,7 @@ class SynodConan(ConanFile):
             component("rocksdb", ["rocksdb::rocksdb"], threads)
         if self.options.with_asio:
             component("asio", [], threads)
-        if not self.options.header_only:
+        if not self._is_header_only:
             compiled = component("compiled", ["asio"])
             compiled.libdirs = ["lib"]
             compiled.libs = ["synod"]
@@ -163,7 +182,7 @@ class SynodConan(ConanFile):
         if self.options.with_tls:
             component("tls", ["openssl::ssl"], threads)
         if self.options.with_etcd:
-            component("etcd", ["grpc::grpc++"], threads)
+            component("etcd", ["grpc::grpc++", "protobuf::libprotobuf"], threads)
         if self.options.with_redis:
             component("redis", ["hiredis::hiredis"], threads)
         if self.options.with_zookeeper:

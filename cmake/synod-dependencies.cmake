@@ -149,7 +149,7 @@ endif()
 
 # ZooKeeper's multithreaded C client, only for synod::zookeeper.
 if("zookeeper" IN_LIST SYNOD_FIND_COMPONENTS AND NOT TARGET synod-found::zookeeper)
-  find_path(SYNOD_ZOOKEEPER_INCLUDE_DIR zookeeper/zookeeper.h)
+  find_path(SYNOD_ZOOKEEPER_INCLUDE_DIR NAMES zookeeper/zookeeper.h zookeeper.jute.h)
   find_library(SYNOD_ZOOKEEPER_LIBRARY NAMES zookeeper_mt zookeeper)
   mark_as_advanced(SYNOD_ZOOKEEPER_INCLUDE_DIR SYNOD_ZOOKEEPER_LIBRARY)
   if(SYNOD_ZOOKEEPER_INCLUDE_DIR AND SYNOD_ZOOKEEPER_LIBRARY)

@@ -26,7 +26,7 @@ class SynodTestConan(ConanFile):
         toolchain = CMakeToolchain(self)
         for name in self._components():
             toolchain.cache_variables[f"CONSUMER_USES_{name.upper()}"] = True
-        toolchain.cache_variables["CONSUMER_USES_COMPILED"] = not self.dependencies["synod"].options.header_only
+        toolchain.cache_variables["CONSUMER_USES_COMPILED"] = self.dependencies["synod"].package_type == "static-library"
         toolchain.generate()
 
     def build(self):

@@ -64,3 +64,22 @@ compile -Isingle project/bare_core/main.cpp -o tutorial
 printf '#include "synod/%s.hpp"\n' ring raft quorum >all.cpp
 compile -Isingle project/algorithms.cpp all.cpp -o algorithms
 ./algorithms
+# All files at once, and among them what the users of a bare core include.
+{
+  printf '#include "synod/%s.hpp"\n' zab paxos base/chrono replica/core_host store/{check_storage,memory_log}
+  (cd single && find synod -name '*.hpp' -printf '#include "%p"\n')
+} | compile -Isingle -fsyntax-only -xc++ -
+# Every header of the algorithms that the manual names, and every example that uses only those, unless it needs Boost.
+algorithms='synod/((ring|quorum|raft|paxos|zab|caspaxos|election|balance|resilience|consensus|store|check|base|hash)(/\w+)?|text|replica/core_host)\.hpp'
+needs_boost() { ! compile "-I$checkout/include" -M -xc++ - <<<"#include \"$1\"" &>/dev/null; }
+grep -ohE "$algorithms" "$checkout"/{README.md,docs/*.md} | sort -u | while read -r header; do
+  [[ -f single/$header ]] || needs_boost "$header" || { echo "$header is missing" >&2; exit 1; }
+done
+checked=0
+for example in "$checkout"/examples/{ring.cpp,docs/*.cpp}; do
+  if grep -qP "^#include \"(?!$algorithms)synod/" "$example" || needs_boost "$example"; then continue; fi
+  echo "${example##*/}"
+  compile -Isingle -fsyntax-only "$example"
+  checked=$((checked + 1))
+done
+[[ $checked -ge 10 ]]

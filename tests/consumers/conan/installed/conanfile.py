@@ -15,8 +15,9 @@ from conan import ConanFile
 
 class InstalledConan(ConanFile):
     package_type = "header-library"
-    options = {"header_only": [True, False]}
-    default_options = {"header_only": False}  # as in the real Boost recipe
+    # As in ConanCenter's recipes of Boost and RocksDB.
+    options = {"header_only": [True, False], "use_rtti": [True, False]}
+    default_options = {"header_only": False, "use_rtti": False}
 
     def package_info(self):
         target = self.cpp_info
@@ -33,8 +34,11 @@ class InstalledConan(ConanFile):
             self.cpp_info.system_libs = ["curl" if self.name == "libcurl" else "zookeeper_mt"]
         elif self.name == "grpc":
             target = self.cpp_info.components["grpc++"]
-            flags = subprocess.check_output(["pkg-config", "--libs-only-l", "grpc++", "protobuf"], text=True)
+            flags = subprocess.check_output(["pkg-config", "--libs-only-l", "grpc++"], text=True)
             target.system_libs = [flag[2:] for flag in flags.split()]
+        elif self.name == "protobuf":
+            target = self.cpp_info.components["libprotobuf"]
+            target.system_libs = ["protobuf"]
         elif self.name == "openssl":
             self.cpp_info.set_property("cmake_file_name", "OpenSSL")
             target = self.cpp_info.components["ssl"]

@@ -4,7 +4,13 @@
 
 #include "synod/base/detail/suspend_macros.inc"
 
+// Conan's package has no folder, and takes precedence over the system's. A program may have its own
+// zookeeper.h, so another header identifies the layout.
+#if __has_include(<zookeeper.jute.h>)
+#include <zookeeper.h>
+#else
 #include <zookeeper/zookeeper.h>
+#endif
 
 #include <atomic>
 #include <condition_variable>
