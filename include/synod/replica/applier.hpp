@@ -326,6 +326,9 @@ class applier {
   error apply_payload(entry_run& piece, Store const& store, Tell& tell,
                       Observer& observer) noexcept {
     std::optional<payload> entries = store.read(piece);
+    if constexpr (fallible_store<Store>) {
+      if (!entries && store.failure()) return store.failure()->why;
+    }
     SYNOD_EXPECTS(entries.has_value(), "replica: a decided payload is not in the store");
     payload_reader reader(*entries);
     log_index i = piece.first.index;

@@ -8,6 +8,7 @@
 #include <optional>
 
 #include "synod/base/abi.hpp"
+#include "synod/base/contract.hpp"
 #include "synod/base/ids.hpp"
 #include "synod/consensus/log.hpp"
 #include "synod/consensus/log_protocol.hpp"
@@ -24,7 +25,9 @@ void for_each_logged_command(auto const& log, log_index after, log_index last, a
         one_piece(log, {{next(after), run->first.ballot}, std::min(run->last, last), run->kind});
     after = piece.last;
     if (piece.kind != entry_kind::payload) continue;
-    for (payload_reader entries{*log.read(piece)}; !entries.done();) each(entries.next());
+    std::optional<payload> const stored = log.read(piece);
+    SYNOD_EXPECTS(stored.has_value(), "replica: the store cannot read an entry of its log");
+    for (payload_reader entries{*stored}; !entries.done();) each(entries.next());
   }
 }
 
