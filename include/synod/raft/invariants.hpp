@@ -22,7 +22,8 @@ char const* broken_invariant(state<System, N> const& s) noexcept {
   if (s.log.last().ballot > s.term) return "raft: no entry of a later term";
   if (s.in_force.at.index > last) return "raft: the configuration in force is in the log";
   if (s.receiving.received > s.receiving.total) return "raft: no more of a snapshot than there is";
-  if (s.role == role::candidate && !s.reads.waiting.empty())
+  // A node that accepts a read leads or follows, so it has voted in that term.
+  if ((s.role == role::candidate || !s.vote) && !s.reads.waiting.empty())
     return "raft: reads end with their term";
   if (s.role == role::follower || s.role == role::pre_candidate) return nullptr;
   if (s.vote != s.options.self) return "raft: candidates and leaders voted for themselves";
