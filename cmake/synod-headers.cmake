@@ -62,6 +62,7 @@ set(SYNOD_HEADERS
   synod/base/ids.hpp
   synod/base/min_max.hpp
   synod/base/mutant.hpp
+  synod/base/named_error.hpp
   synod/base/protocol_version.hpp
   synod/base/random.hpp
   synod/base/reply.hpp

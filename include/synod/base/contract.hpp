@@ -24,12 +24,16 @@ struct contract_violation {
   /// Empty where the caller is not known.
   char const* file = "";
   std::uint32_t line = 0;
+  /// The name in a `named_error`, or empty. Valid only while the handler runs.
+  char const* name = "";
 
   /// `main.cpp:7: ring: two nodes of one name (1)`
   template <text_stream Stream>
   friend Stream& operator<<(Stream& out, contract_violation const& one) {
     if (one.line != 0) out << one.file << ":" << std::uint64_t{one.line} << ": ";
-    return out << one.error;
+    out << one.error;
+    if (*one.name != '\0') out << ": '" << one.name << "'";
+    return out;
   }
 };
 
@@ -45,19 +49,25 @@ inline void print_violation(contract_violation const& one) noexcept {
   if (one.error.has_place()) {
     std::snprintf(place, sizeof place, " (%llu)", static_cast<unsigned long long>(one.error.place));
   }
+  char name[128] = "";
+  if (*one.name != '\0') std::snprintf(name, sizeof name, ": '%.120s'", one.name);
   if (one.line != 0) {
-    std::fprintf(stderr, "%s:%u: %s%s\n", one.file, one.line, one.error.what, place);
+    std::fprintf(stderr, "%s:%u: %s%s%s\n", one.file, one.line, one.error.what, place, name);
   } else {
-    std::fprintf(stderr, "synod: %s%s\n", one.error.what, place);
+    std::fprintf(stderr, "synod: %s%s%s\n", one.error.what, place, name);
   }
 }
 
 SYNOD_SHARED inline contract_handler installed_contract_handler = print_violation;
 
+[[noreturn]] SYNOD_COLD SYNOD_NOINLINE inline void violated(error const& what, char const* name,
+                                                            std::source_location by) {
+  installed_contract_handler(contract_violation{what, by.file_name(), by.line(), name});
+  SYNOD_STD(abort)();
+}
 [[noreturn]] SYNOD_COLD SYNOD_NOINLINE inline void violated(error const& what,
                                                             std::source_location by) {
-  installed_contract_handler(contract_violation{what, by.file_name(), by.line()});
-  SYNOD_STD(abort)();
+  violated(what, "", by);
 }
 [[noreturn]] SYNOD_COLD SYNOD_NOINLINE inline void violated(char const* what,
                                                             std::source_location by) {

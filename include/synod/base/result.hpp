@@ -62,6 +62,17 @@ struct stored_as<T> {
   using type = typename T::template as_temporary<derivable<T>>;
 };
 
+/// `error`, or the class derived from it that `T` selects (base/named_error.hpp).
+template <class T>
+struct error_of {
+  using type = error;
+};
+template <class T>
+  requires requires { typename T::synod_error_type; }
+struct error_of<T> {
+  using type = typename T::synod_error_type;
+};
+
 /// A value that is itself tested with `if`, so that `if (f())` would seem to test it.
 template <class T>
 inline constexpr bool is_yes_or_no = false;
@@ -75,10 +86,14 @@ class [[nodiscard]] result {
 
  public:
   using value_type = T;
+  using error_type = typename detail::error_of<T>::type;
 
   constexpr result(T const& value) : value_(std::in_place, value) {}
   constexpr result(T&& value) : value_(std::in_place, std::move(value)) {}
   constexpr result(synod::error failure) : error_(failure) {}
+  constexpr result(error_type const& failure)
+    requires(!std::same_as<error_type, synod::error>)
+      : error_(failure) {}
 
   constexpr explicit operator bool() const& noexcept { return value_.has_value(); }
   explicit operator bool() const&&  // true even for a no: test its .value(), or has_value()
@@ -135,8 +150,8 @@ class [[nodiscard]] result {
   /// @endcond
 
   /// `errc::ok` where there is a value.
-  constexpr synod::error const& error() const& noexcept { return error_; }
-  constexpr synod::error error() const&& noexcept { return error_; }
+  constexpr error_type const& error() const& noexcept { return error_; }
+  constexpr error_type error() const&& noexcept { return error_; }
 
   /// The value, where it prints itself, or the error.
   template <text_stream Stream>
@@ -148,11 +163,15 @@ class [[nodiscard]] result {
 
  private:
   constexpr void expects_value(std::source_location by) const {
-    SYNOD_EXPECTS_OF(by, value_.has_value(), error_);
+    if constexpr (std::same_as<error_type, synod::error>) {
+      SYNOD_EXPECTS_OF(by, value_.has_value(), error_);
+    } else if (!value_) {
+      detail::violated(error_, error_.name.c_str(), by);
+    }
   }
 
   std::optional<stored> value_;
-  synod::error error_;
+  error_type error_;
 };
 
 }  // namespace synod::inline SYNOD_ABI
