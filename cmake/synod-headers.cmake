@@ -141,6 +141,7 @@ set(SYNOD_HEADERS
   synod/ring/detail/any_placement.hpp
   synod/ring/detail/bucket_cursor.hpp
   synod/ring/detail/crc32_hash.hpp
+  synod/ring/detail/first_candidate.hpp
   synod/ring/detail/flat_points.hpp
   synod/ring/detail/ieee_double.hpp
   synod/ring/detail/key_check.hpp
@@ -878,7 +879,9 @@ set(SYNOD_HEADERS
   synod/coordination/detail/watcher.ipp
   synod/ring/detail/published.hpp
   synod/ring/holder.hpp
+  synod/ring/shared_loads.hpp
   synod/ring/batch.hpp
+  synod/ring/owner_groups.hpp
   synod/ring/detail/batch_buckets.hpp
   synod/ring/detail/batch_lanes.hpp
   synod/ring/detail/batch_lookup.hpp

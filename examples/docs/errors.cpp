@@ -18,7 +18,7 @@ void log_violation(synod::contract_violation const& broken) {
 int main() {
   // begin result
   auto const made = synod::hash_ring::make({{"cache-1"}, {"cache-2"}, {"cache-1"}});
-  if (!made) std::cerr << made.error() << '\n';  // ring: duplicate node name (2)
+  if (!made) std::cerr << made.error() << '\n';  // ring: duplicate node name (2): 'cache-1'
   // end result
   // begin code
   if (made.error().code != synod::errc::duplicate || made.error().place != 2) return 1;

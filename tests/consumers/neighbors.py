@@ -88,7 +88,7 @@ class Neighbors(unittest.TestCase):
               fmt::print("{}|{}|{:>5}|{}|{}", ring, ring.replicas(1, 2), synod::verdict::won, ring.with("{a}"),
                          synod::hash_ring{ring}.owner(1));
             }""", "-lfmt")
-        self.assertEqual(said, "1 node: {a} 100.00 %|{a} (1 too few)|  won|ring: duplicate node name|{a}")
+        self.assertEqual(said, "1 node: {a} 100.00 %|{a} (1 too few)|  won|ring: duplicate node name: '{a}'|{a}")
 
     def test_fmt_leaves_foreign_types_alone(self):
         said = self.output_of("""#include "synod/fmt.hpp"

@@ -84,7 +84,7 @@ TEST_CASE("a typed ring reports errors, and applies a new weight") {
   CHECK(ring.with({"a"}).error().code == errc::duplicate);
   CHECK(ring.without("z").error().code == errc::unknown);
   CHECK(ring.replaced({"z"}).error().code == errc::unknown);
-  CHECK(ring.replaced({"a", 1, "west"}).error().code == errc::bad_input);
+  CHECK(ring.replaced({"a", 1, "west"}).value().placement() != ring.placement());
   CHECK(ring.replaced({"a", 2, "east"}).value().placement().point_count() == 4 * 160);
   using table = synod::typed_ring<server, &server::host, synod::maglev>;
   CHECK(table::make(servers(), {.slots = 251}).value().placement().slot_count() == 251);

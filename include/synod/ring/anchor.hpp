@@ -65,19 +65,18 @@ class basic_anchor : public detail::placement_base<basic_anchor<Hash, Name>, Has
   /// beyond that, `too_large`.
   static result<basic_anchor> make(std::span<node const> nodes, std::size_t capacity) noexcept {
     if (capacity > max_ring_nodes) return error{errc::too_large, "anchor: capacity over 2^24", 0};
-    if (nodes.size() > capacity) return error{errc::too_large, full, capacity};
+    if (nodes.size() > capacity) return detail::node_error(errc::too_large, full, nodes, capacity);
     return place(nodes, static_cast<std::uint32_t>(capacity));
   }
 
   /// This anchor with each node in the bucket that was removed last; where none is removed, in a
-  /// new one. Errors as of `make`; `too_large` where the capacity is used up. O(n log n) a node.
+  /// new one. Errors as of `make`; `too_large` where the capacity is used up. O(n log n).
   result<basic_anchor> with(std::span<node const> added) const noexcept {
-    result<basic_anchor> grown{*this};
-    for (std::size_t i = 0; i < added.size(); ++i) {
-      grown = grown->with_one(added[i]);
-      if (!grown) return error{grown.error().code, grown.error().what, i};
-    }
-    return grown;
+    if (added.empty()) return *this;
+    return detail::make_with(nodes(), added, [this](std::span<node const> all) {
+      auto const checked = make_alike(all);
+      return !checked || this->empty() ? checked : grown(all);
+    });
   }
 
   /// This anchor with a node's bucket removed. Errors: no such node (`unknown`), also when it was
@@ -168,34 +167,42 @@ class basic_anchor : public detail::placement_base<basic_anchor<Hash, Name>, Has
     return made;
   }
 
-  result<basic_anchor> with_one(node const& added) const noexcept {
-    if (this->empty()) return place({&added, 1}, options_.capacity);
-    if (auto const wrong = detail::find_weight(std::span{&added, 1}, has_no_weights);
-        wrong.code != errc::ok) {
-      return wrong;
-    }
-    if (!table_.has_room()) return error{errc::too_large, full, 0};
-    auto all = detail::shared_array<node>::allocate(this->size() + 1);
-    if (!all) return detail::ring_out_of_memory;
-    auto const behind = nodes().begin() + static_cast<std::ptrdiff_t>(node_of_next_bucket());
-    auto* const middle = std::copy(nodes().begin(), behind, all.data());
-    *middle = added;
-    std::copy(behind, nodes().end(), middle + 1);
+  result<basic_anchor> make_alike(std::span<node const> all) const noexcept {
+    return capacity() == 0 ? make(all) : make(all, capacity());
+  }
+
+  // `all` has been checked. It holds this anchor's nodes in their order, and then those that join.
+  result<basic_anchor> grown(std::span<node const> all) const noexcept {
     basic_anchor made = detail::placement_options::without_nodes(*this);
-    auto const wrong = made.nodes_.build(std::span<node const>{all.data(), all.size()},
-                                         detail::node_order::as_given);
-    if (wrong.code != errc::ok) return error{wrong.code, wrong.what, 0};
-    if (!made.table_.add_to(table_)) return detail::ring_out_of_memory;
+    auto by_bucket = detail::shared_array<node>::allocate(all.size());
+    if (!by_bucket || !made.table_.add_to(table_, static_cast<std::uint32_t>(all.size())))
+      return detail::ring_out_of_memory;
+    auto const after = made.table_.view();
+    for (std::uint32_t bucket = 0; bucket < after.count; ++bucket) {
+      if (after.works(bucket)) by_bucket[after.buckets[bucket].link] = all[table_.rank_of(bucket)];
+    }
+    auto const wrong =
+        made.nodes_.build({by_bucket.data(), all.size()}, detail::node_order::as_given);
+    if (wrong.code != errc::ok) return wrong;
     return made;
   }
 
-  // The place in the list of nodes of the bucket that is next to work.
-  std::uint32_t node_of_next_bucket() const noexcept {
-    auto const view = table_.view();
-    std::uint32_t before = 0;
-    std::uint32_t const bucket = table_.next_bucket();
-    for (std::uint32_t i = 0; i < bucket; ++i) before += view.works(i) ? 1u : 0u;
-    return before;
+  // For `with_only`. Removes first, so that new nodes take over the buckets of those that leave.
+  result<basic_anchor> remake(std::span<node const> listed) const noexcept {
+    auto wanted = make_alike(listed);
+    if (!wanted) return wanted;
+    detail::unlisted_nodes<Name> gone;
+    auto all = detail::shared_array<node>::allocate(listed.size());
+    if (!all || !gone.build(*this, listed)) return detail::ring_out_of_memory;
+    if (gone.names().size() == this->size()) return wanted;
+    auto const rest = without(gone.names());
+    if (!rest) return rest.error();
+    std::size_t joining = rest->size();
+    for (node const& each : listed) {
+      std::uint32_t const index = rest->index_of(each.name);
+      all[index == no_node ? joining++ : index] = each;
+    }
+    return rest->grown({all.data(), all.size()});
   }
 
   detail::node_table<Name> nodes_;

@@ -5,12 +5,13 @@
 
 #include "synod/base/detail/suspend_macros.inc"
 
+#include <algorithm>
 #include <concepts>
+#include <cstddef>
 #include <cstdint>
 #include <ranges>
 #include <source_location>
 #include <span>
-#include <type_traits>
 
 #include "synod/base/abi.hpp"
 #include "synod/base/contract.hpp"
@@ -39,11 +40,10 @@ void owners_of(P const& from, std::span<std::uint64_t const> hashes, std::span<s
 }
 
 /// `owners_of` for a sized range of keys: whatever `from.owner` takes.
-template <owner_lookup P, std::ranges::sized_range Keys>
-  requires detail::key_for<std::remove_cvref_t<std::ranges::range_reference_t<Keys>>, P>
+template <owner_lookup P, detail::keys_for<P> Keys>
 void owners(P const& from, Keys&& keys, std::span<std::uint32_t> out,
             std::source_location by = std::source_location::current()) {
-  using key = std::remove_cvref_t<std::ranges::range_reference_t<Keys>>;
+  using key = detail::listed_key<Keys>;
   static_assert(sizeof(detail::key_check<detail::untyped_t<P>, key>) != 0);
   static_assert(sizeof(detail::lookup_report<detail::wrong_lookup_hook<P, key>, P>) != 0);
   SYNOD_EXPECTS_OF(by, out.size() >= static_cast<std::uint64_t>(std::ranges::size(keys)),
@@ -54,6 +54,21 @@ void owners(P const& from, Keys&& keys, std::span<std::uint32_t> out,
   for (std::uint32_t* to = out.data(); next != end;) {
     to += lookup.by_key<detail::batch_block>(from, next, end, to);
   }
+}
+
+/// Writes `rule.count` indices for each key: replica r of key i is `out[i * rule.count + r]`, or
+/// `no_node` where the set falls short. `out` is otherwise as for `owners_of`. Does not allocate.
+template <detail::any_placement P, detail::keys_for<P> Keys>
+void replica_sets(P const& from, Keys&& keys, replication rule, std::span<std::uint32_t> out,
+                  std::source_location by = std::source_location::current()) {
+  if (rule.count == 0) return;
+  SYNOD_EXPECTS_OF(by,
+                   out.size() / rule.count >= static_cast<std::uint64_t>(std::ranges::size(keys)),
+                   "ring: replica_sets: the output span is too small");
+  detail::batch_lookup{}.for_each_hash(from, keys, [&](std::size_t i, std::uint64_t hash) {
+    auto const set = out.subspan(i * rule.count, rule.count);
+    std::ranges::fill(set.subspan(from.replicas_of(hash, set, rule.how).found), no_node);
+  });
 }
 
 /// Sets `out[i]` to `jump_bucket(hashes[i], buckets)`. `out` is as for `owners_of`.

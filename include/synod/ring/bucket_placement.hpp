@@ -24,11 +24,11 @@ namespace detail {
 
 /// The first node with a weight other than 1, which a placement without weights refuses.
 template <class Name>
-constexpr error find_weight(std::span<basic_ring_node<Name> const> nodes,
-                            char const* what) noexcept {
+constexpr named_error find_weight(std::span<basic_ring_node<Name> const> nodes,
+                                  char const* what) noexcept {
   for (std::size_t i = 0; i < nodes.size(); ++i) {
     if (is_valid_weight(nodes[i].weight) && nodes[i].weight != 1.0) {
-      return {errc::bad_input, what, i};
+      return node_error(errc::bad_input, what, nodes, i);
     }
   }
   return {};
@@ -80,9 +80,9 @@ class bucket_placement
   /// (`empty`).
   result<bucket_placement> without(Name name) const noexcept {
     std::uint32_t const gone = index_of(name);
-    if (gone == no_node) return detail::ring_unknown_node;
-    if (gone + 1 != this->size()) return error{errc::bad_input, Rule::only_the_last, gone};
-    if (gone == 0) return detail::ring_last_node;
+    if (gone == no_node) return detail::unknown_node(name);
+    if (gone + 1 != this->size()) return not_the_last(gone);
+    if (gone == 0) return detail::last_node(name);
     return make(nodes().first(gone));
   }
 
@@ -114,6 +114,32 @@ class bucket_placement
   }
 
  private:
+  friend detail::placement_options;
+
+  named_error not_the_last(std::size_t bucket) const noexcept {
+    return detail::node_error(errc::bad_input, Rule::only_the_last, nodes(), bucket);
+  }
+
+  // For `with_only`. Nodes keep their buckets, and new ones take the vacant buckets in order.
+  result<bucket_placement> remake(std::span<node const> listed) const noexcept {
+    auto const wanted = make(listed);
+    if (!wanted) return wanted.error();
+    auto buckets = detail::shared_array<node>::allocate(listed.size());
+    if (!buckets) return detail::ring_out_of_memory;
+    std::size_t next_new = 0;
+    for (std::size_t i = 0; i < listed.size(); ++i) {
+      std::uint32_t const stays = i < this->size() ? wanted->index_of(nodes()[i].name) : no_node;
+      if (stays != no_node) {
+        buckets[i] = listed[stays];
+        continue;
+      }
+      while (next_new < listed.size() && index_of(listed[next_new].name) != no_node) ++next_new;
+      if (next_new == listed.size()) return not_the_last(i);
+      buckets[i] = listed[next_new++];
+    }
+    return make(std::span<node const>{buckets.data(), buckets.size()});
+  }
+
   detail::node_table<Name> nodes_;
 };
 

@@ -224,8 +224,20 @@ class basic_hash_ring : public detail::placement_base<basic_hash_ring<Hash, Name
   using point_list = detail::shared_array<ring_point>;
   using index_list = detail::shared_array<std::uint32_t>;
 
+  // For `with_only`. Service discovery mostly repeats its list, which then costs no points.
+  result<basic_hash_ring> remake(std::span<node const> listed) const noexcept {
+    if (listed.size() == this->size()) {
+      detail::node_table<Name> sorted;
+      auto const wrong = sorted.build(listed, detail::node_order::by_name);
+      if (wrong.code != errc::ok) return wrong;
+      if (std::equal(nodes().begin(), nodes().end(), sorted.nodes().begin())) return *this;
+    }
+    return make(listed, options_);
+  }
+
   // Whether these fit beside so many points.
-  error too_many_points(std::span<node const> nodes, std::uint64_t points = 0) const noexcept {
+  named_error too_many_points(std::span<node const> nodes,
+                              std::uint64_t points = 0) const noexcept {
     return detail::count_points(nodes, points, options_);
   }
 
@@ -243,7 +255,7 @@ class basic_hash_ring : public detail::placement_base<basic_hash_ring<Hash, Name
 
   // What follows changes this ring, or leaves it as it was and answers with an error.
 
-  error add(std::span<node const> added) noexcept {
+  named_error add(std::span<node const> added) noexcept {
     if (added.empty() && !this->empty()) return {};
     auto moved_to = index_list::allocate(this->size());
     if (!moved_to) return detail::ring_out_of_memory;
@@ -264,10 +276,10 @@ class basic_hash_ring : public detail::placement_base<basic_hash_ring<Hash, Name
     return become(std::move(nodes), {{}, in_order(points), {moved_to.data(), moved_to.size()}});
   }
 
-  error remove(Name name) noexcept {
+  named_error remove(Name name) noexcept {
     std::uint32_t const gone = index_of(name);
-    if (gone == no_node) return detail::ring_unknown_node;
-    if (this->size() == 1) return detail::ring_last_node;
+    if (gone == no_node) return detail::unknown_node(name);
+    if (this->size() == 1) return detail::last_node(name);
     auto moved_to = same_indices();
     auto points = point_list::allocate(shares_[gone].points);
     auto nodes = nodes_;
@@ -278,9 +290,9 @@ class basic_hash_ring : public detail::placement_base<basic_hash_ring<Hash, Name
     return become(std::move(nodes), {in_order(points), {}, {moved_to.data(), moved_to.size()}});
   }
 
-  error reweight(Name name, double weight) noexcept {
+  named_error reweight(Name name, double weight) noexcept {
     std::uint32_t const index = index_of(name);
-    if (index == no_node) return detail::ring_unknown_node;
+    if (index == no_node) return detail::unknown_node(name);
     node const changed{name, weight, {}};
     std::uint64_t characters = 0;
     auto wrong = detail::check_nodes(std::span{&changed, 1}, characters);

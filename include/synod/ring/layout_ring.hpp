@@ -181,19 +181,25 @@ class basic_layout_ring
     return make(nodes, options_);
   }
 
-  error place() noexcept {
+  named_error place() noexcept {
     std::size_t const size = this->size();
     auto counts = detail::shared_array<std::uint32_t>::allocate(size);
     shares_ = detail::shared_array<node_share>::allocate(size);
     if (!counts || !shares_) return detail::ring_out_of_memory;
     auto const wrong = Layout::count(nodes(), options_, counts.data());
-    if (wrong.code != errc::ok) return wrong;
+    if (wrong.code != errc::ok) {
+      bool const is_general = wrong.code == errc::exhausted || wrong.code == errc::bad_option;
+      if (is_general || wrong.place >= size) return wrong;
+      return detail::node_error(wrong.code, wrong.what, nodes(),
+                                static_cast<std::size_t>(wrong.place));
+    }
 
     std::uint64_t total = 0;
     for (std::uint32_t i = 0; i < size; ++i) {
       shares_[i] = {nodes()[i].name, nodes()[i].weight, counts[i], {}};
       total += counts[i];
-      if (total > max_ring_points) return {errc::too_large, "ring: more than 2^31 points", i};
+      if (total > max_ring_points)
+        return detail::node_error(errc::too_large, "ring: more than 2^31 points", nodes(), i);
     }
     auto all = detail::shared_array<std::uint64_t>::allocate(total);
     if (!all) return detail::ring_out_of_memory;

@@ -78,8 +78,8 @@ constexpr bool is_prime(std::uint64_t n) noexcept {
 class maglev_filler {
  public:
   template <class Hash, class Name>
-  error begin(std::span<basic_ring_node<Name> const> nodes,
-              maglev_options const& options) noexcept {
+  named_error begin(std::span<basic_ring_node<Name> const> nodes,
+                    maglev_options const& options) noexcept {
     auto const wrong = weights_.take(nodes, options.normalised);
     if (wrong.code != errc::ok) return wrong;
     slots_ = options.slots;
@@ -244,10 +244,15 @@ class basic_maglev : public detail::remade_placement<basic_maglev<Hash, Name>, H
     auto const wrong = made.nodes_.build(nodes, detail::node_order::by_name);
     if (wrong.code != errc::ok) return wrong;
     if (nodes.size() > with.slots) {
-      return error{errc::too_large, "maglev: more nodes than slots", with.slots};
+      return detail::node_error(errc::too_large, "maglev: more nodes than slots", nodes,
+                                static_cast<std::size_t>(with.slots));
     }
-    if (auto const unfilled = made.fill(); unfilled.code != errc::ok) return unfilled;
-    return made;
+    auto const unfilled = made.fill();
+    if (unfilled.code == errc::ok) return made;
+    if (unfilled.code == errc::exhausted) return unfilled;
+    std::size_t listed = 0;  // `fill` numbers the nodes in order of their names
+    while (made.index_of(nodes[listed].name) != unfilled.place) ++listed;
+    return detail::at_place(unfilled, listed);
   }
 
   /// Index of the node that a hash belongs to, or `no_node`. O(1).
@@ -307,7 +312,7 @@ class basic_maglev : public detail::remade_placement<basic_maglev<Hash, Name>, H
     return make(nodes, options_);
   }
 
-  error fill() noexcept {
+  named_error fill() noexcept {
     detail::maglev_filler filler;
     auto const wrong = filler.begin<Hash>(nodes(), options_);
     if (wrong.code != errc::ok) return wrong;

@@ -25,17 +25,19 @@ class normal_weights {
   /// With `already`, the weights are taken as they are. Errors: a sum that is not finite
   /// (`too_large`), a part too small for a number (`bad_input`); `exhausted`.
   template <class Name>
-  error take(std::span<basic_ring_node<Name> const> nodes, bool already) noexcept {
+  named_error take(std::span<basic_ring_node<Name> const> nodes, bool already) noexcept {
     all_ = shared_array<double>::allocate(nodes.size());
     if (!all_) return ring_out_of_memory;
     double sum = already ? 1 : 0;
     for (std::size_t i = 0; i < nodes.size() && !already; ++i) {
       sum = rounded(ieee_sum(sum, nodes[i].weight));
-      if (!is_valid_weight(sum)) return {errc::too_large, "ring: the sum of weights overflows", i};
+      if (!is_valid_weight(sum))
+        return node_error(errc::too_large, "ring: the sum of weights overflows", nodes, i);
     }
     for (std::size_t i = 0; i < nodes.size(); ++i) {
       double const part = rounded(ieee_quotient(nodes[i].weight, sum));
-      if (!is_valid_weight(part)) return {errc::bad_input, "ring: weights too far apart", i};
+      if (!is_valid_weight(part))
+        return node_error(errc::bad_input, "ring: weights too far apart", nodes, i);
       all_[i] = part;
       min_ = i == 0 ? part : std::min(min_, part);
       max_ = i == 0 ? part : std::max(max_, part);

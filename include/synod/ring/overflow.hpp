@@ -6,6 +6,7 @@
 
 #include "synod/base/abi.hpp"
 #include "synod/base/random.hpp"
+#include "synod/ring/detail/first_candidate.hpp"
 #include "synod/ring/node.hpp"
 
 namespace synod::inline SYNOD_ABI {
@@ -17,10 +18,7 @@ struct linear_walk {
   template <class Placement, class HasRoom>
   static std::uint32_t find(Placement const& placement, std::uint64_t hash,
                             HasRoom has_room) noexcept {
-    for (auto at = placement.candidates_of(hash); !at.done(); at.advance()) {
-      if (has_room(at.node())) return at.node();
-    }
-    return no_node;
+    return detail::first_candidate(placement, hash, has_room);
   }
 };
 

@@ -9,14 +9,17 @@
 #include <cstddef>
 #include <cstdint>
 #include <initializer_list>
+#include <optional>
 #include <span>
 #include <type_traits>
 #include <utility>
 
 #include "synod/base/abi.hpp"
 #include "synod/base/compiler.hpp"
+#include "synod/base/named_error.hpp"
 #include "synod/base/result.hpp"
 #include "synod/hash/policy.hpp"
+#include "synod/ring/detail/first_candidate.hpp"
 #include "synod/ring/detail/key_check.hpp"
 #include "synod/ring/detail/node_changes.hpp"
 #include "synod/ring/detail/node_list.hpp"
@@ -97,6 +100,7 @@ struct temporary_ring : Base {
                                       spread how = spread::nodes) const {
     return Base::replicas_of(hash, out, how);
   }
+  Name owner_if(any, any) const SYNOD_STORE_THE_RING;
   std::span<Name const> replicas(any, any, any = 0) const SYNOD_STORE_THE_RING;
   std::span<Name const> replicas_of(any, any, any = 0) const SYNOD_STORE_THE_RING;
   std::span<typename Base::node const> nodes() const SYNOD_STORE_THE_RING;
@@ -106,7 +110,7 @@ struct temporary_ring : Base {
   void candidates_of(any) const = delete;  // store the ring in a variable first
 };
 
-/// A friend of the placements that have options.
+/// A friend of the placements, for their options and their private `remake`.
 struct placement_options {
   template <class P>
   static P without_nodes([[maybe_unused]] P const& from) noexcept {
@@ -114,13 +118,17 @@ struct placement_options {
     if constexpr (requires { made.options_; }) made.options_ = from.options_;
     return made;
   }
+  template <class P>
+  static result<P> remake(P const& from, std::span<typename P::node const> listed) noexcept {
+    return from.remake(listed);
+  }
 };
 
 /// What a placement offers besides its algorithm: keys hashed, names instead of indices, replica
 /// sets, and nodes however they are given. `Placement` derives from it and has `make` and `with` of
 /// a `std::span<node const>` (and `using` for those here), `nodes()`, `owner_index_of(hash)`,
 /// `candidates_of(hash)`, and `zone_numbers()` (of its nodes; null: no two share a zone) and
-/// `zone_count()`.
+/// `zone_count()`; and `remake` of such a span, for `with_only`.
 template <class Placement, class Hash, class Name>
 class placement_base {
   static_assert(detail::is_hash_policy<Hash>,
@@ -132,6 +140,7 @@ class placement_base {
 
  public:
   using hasher = Hash;
+  using synod_error_type = named_error;
   template <class Base>
   using as_temporary = temporary_ring<Base, Name>;
   /// A node as it is kept and handed out.
@@ -286,6 +295,35 @@ class placement_base {
     return without_each(names, allow_empty);
   }
 
+  /// The next placement, which has exactly the listed nodes, weights and zones, and the same
+  /// options. It takes the lists that `make` takes, with the same errors; with `allow_empty`, the
+  /// list may be empty. docs/placements.md describes what each algorithm keeps of its history.
+  result<Placement> with_only(std::span<node const> listed,
+                              std::same_as<allow_empty_t> auto... empty) const noexcept {
+    if (sizeof...(empty) != 0 && listed.empty()) return placement_options::without_nodes(self());
+    return placement_options::remake(self(), listed);
+  }
+  template <node_list<Name> Nodes>
+  result<Placement> with_only(Nodes const& listed,
+                              std::same_as<allow_empty_t> auto... empty) const noexcept {
+    return use_kept<Name>(listed,
+                          [&](std::span<node const> all) { return with_only(all, empty...); });
+  }
+  result<Placement> with_only(std::initializer_list<listed_node> listed,
+                              std::same_as<allow_empty_t> auto... empty) const noexcept {
+    return with_only(std::span{listed.begin(), listed.size()}, empty...);
+  }
+  template <number_for<Name> Given>
+  result<Placement> with_only(std::initializer_list<Given> names,
+                              std::same_as<allow_empty_t> auto... empty) const noexcept {
+    return with_only(std::span{names.begin(), names.size()}, empty...);
+  }
+  template <std::size_t N>
+  result<Placement> with_only(given_text const (&&names)[N],
+                              std::same_as<allow_empty_t> auto... empty) const noexcept {
+    return with_only(names, empty...);
+  }
+
   /// Where a key is in the hash space. Text is hashed as its characters, bytes as they are,
   /// integers as eight little-endian bytes (hash/policy.hpp).
   template <key_like Key>
@@ -324,6 +362,20 @@ class placement_base {
     static_assert(sizeof(key_check<Placement, Key>) != 0);
     return self().owner_index_of(hash_of(key));
   }
+
+  /// The first of the key's replicas whose name `is_healthy` accepts, so the owner if possible;
+  /// nothing if it accepts no node. It may be called several times for a node.
+  template <key_like Key, predicate_of<Name> IsHealthy>
+  constexpr std::optional<Name> owner_if(Key const& key, IsHealthy&& is_healthy) const& {
+    static_assert(sizeof(key_check<Placement, Key>) != 0);
+    auto const nodes = self().nodes();
+    std::uint32_t const index = owner_index_if(self(), hash_of(key), [&](std::uint32_t i) {
+      return static_cast<bool>(is_healthy(Name{nodes[i].name}));
+    });
+    if (index == no_node) return std::nullopt;
+    return nodes[index].name;
+  }
+  Name owner_if(auto const&, auto&&) const&& SYNOD_STORE_THE_RING;
 
   /// The replica set of a key, lazily: `count` nodes, the owner first. Where there are too few
   /// nodes (or zones), all there can be and a shortfall. Not for a placement about to vanish.
@@ -399,7 +451,7 @@ class placement_base {
     std::size_t place = 0;
     for (auto const& name : names) {
       rest = rest->without(as_name<Name>(name), empty...);
-      if (!rest) return error{rest.error().code, rest.error().what, place};
+      if (!rest) return at_place(rest.error(), place);
       ++place;
     }
     return rest;

@@ -91,7 +91,7 @@ class basic_rendezvous : public detail::remade_placement<basic_rendezvous<Hash, 
 
  private:
   friend detail::batch_lookup;
-
+  friend detail::placement_options;
   friend class detail::remade_placement<basic_rendezvous, Hash, Name>;
 
   result<basic_rendezvous> remake(std::span<node const> nodes) const noexcept {

@@ -14,6 +14,7 @@
 #include <span>
 #include <string_view>
 #include <type_traits>
+#include <utility>
 
 #include "synod/base/abi.hpp"
 #include "synod/base/result.hpp"
@@ -121,14 +122,15 @@ class basic_static_ring
   /// A ring of these nodes. Errors as of `basic_hash_ring::make`; `too_large` with the index of the
   /// first node that there is no room for.
   static constexpr result<basic_static_ring> make(std::span<node const> nodes) noexcept {
-    if (nodes.size() > Nodes) return error{errc::too_large, "ring: nodes beyond capacity", Nodes};
+    if (nodes.size() > Nodes) return no_room_for(nodes[Nodes], Nodes);
     std::uint64_t characters = 0;
     auto const wrong = detail::check_nodes(nodes, characters);
     if (wrong.code != errc::ok) return wrong;
     std::uint64_t points = 0;
     for (std::size_t i = 0; i < nodes.size(); ++i) {
       points += points_of_weight(nodes[i].weight);
-      if (points > Points) return error{errc::too_large, "ring: points beyond capacity", i};
+      if (points > Points)
+        return detail::node_error(errc::too_large, "ring: points beyond capacity", nodes, i);
     }
     std::array<std::uint32_t, Nodes> order{};
     detail::order_by_name(nodes, order.data());
@@ -156,15 +158,13 @@ class basic_static_ring
   /// `duplicate`. Places are indices in the list given.
   constexpr result<basic_static_ring> with(std::span<node const> added) const noexcept {
     if (added.size() > Nodes - size_) {
-      return error{errc::too_large, "ring: nodes beyond capacity", Nodes - size_};
+      return no_room_for(added[Nodes - size_], Nodes - size_);
     }
     std::array<node, Nodes> all = nodes_;
     std::copy(added.begin(), added.end(), all.begin() + static_cast<std::ptrdiff_t>(size_));
     auto made = make({all.data(), size_ + added.size()});
     if (made) return made;
-    error wrong = made.error();
-    wrong.place = wrong.place < size_ ? 0 : wrong.place - size_;
-    return wrong;
+    return detail::after_first(made.error(), size_);
   }
   result<basic_static_ring> with(detail::two_integers<Name>) const SYNOD_TWO_INTEGERS;
   template <class = void>  // so that `two_integers` takes precedence
@@ -178,11 +178,19 @@ class basic_static_ring
                           [this](std::span<node const> all) { return with(all); });
   }
 
+  /// `make`, since the nodes determine the ring. With `allow_empty`, the list may be empty.
+  template <class List = std::initializer_list<given_node>>
+  constexpr result<basic_static_ring> with_only(
+      List&& listed, std::same_as<allow_empty_t> auto... empty) const noexcept {
+    if (sizeof...(empty) != 0 && std::size(listed) == 0) return basic_static_ring{};
+    return make(std::forward<List>(listed));
+  }
+
   /// This ring without one node. Errors: no such node (`unknown`); the last one (`empty`).
   constexpr result<basic_static_ring> without(Name name) const noexcept {
     std::uint32_t const gone = index_of(name);
-    if (gone == no_node) return detail::ring_unknown_node;
-    if (size_ == 1) return detail::ring_last_node;
+    if (gone == no_node) return detail::unknown_node(name);
+    if (size_ == 1) return detail::last_node(name);
     std::array<node, Nodes> rest = nodes_;
     std::copy(nodes().begin() + gone + 1, nodes().end(), rest.begin() + gone);
     return make({rest.data(), size_ - std::size_t{1}});
@@ -193,12 +201,12 @@ class basic_static_ring
   constexpr result<basic_static_ring> reweighted(detail::given_name<Name> name,
                                                  double weight) const noexcept {
     std::uint32_t const changed = index_of(name);
-    if (changed == no_node) return detail::ring_unknown_node;
+    if (changed == no_node) return detail::unknown_node(Name{name});
     std::array<node, Nodes> all = nodes_;
     all[changed].weight = weight;
     auto made = make({all.data(), size_});
     if (made) return made;
-    return error{made.error().code, made.error().what, 0};
+    return detail::caused_by(made.error(), Name{name});
   }
 
   /// Index of the node that a hash belongs to, or `no_node`. Expected O(1), at worst O(log points).
@@ -265,6 +273,11 @@ class basic_static_ring
     return static_cast<std::size_t>(hash >> (64 - bits));
   }
 
+  static constexpr named_error no_room_for(node const& first, std::size_t place) noexcept {
+    return {{errc::too_large, "ring: nodes beyond capacity", place},
+            detail::printable_name(first.name)};
+  }
+
   template <class List, class Use>
   static constexpr result<basic_static_ring> use_kept(List const& list, std::size_t room,
                                                       Use use) noexcept {
@@ -272,10 +285,12 @@ class basic_static_ring
                       std::ranges::enable_borrowed_range<std::remove_cvref_t<List>> ||
                       std::is_trivially_copyable_v<detail::listed_type<List>>,
                   "static_ring: a temporary list would dangle, because the ring does not copy it");
-    if (std::size(list) > room) return error{errc::too_large, "ring: nodes beyond capacity", room};
     std::array<node, Nodes> kept{};
     std::size_t count = 0;
-    for (auto const& given : list) kept[count++] = detail::kept_node<Name>(given);
+    for (auto const& given : list) {
+      if (count == room) return no_room_for(detail::kept_node<Name>(given), room);
+      kept[count++] = detail::kept_node<Name>(given);
+    }
     return use(std::span<node const>{kept.data(), count});
   }
 

@@ -140,7 +140,7 @@ class basic_thinned_ring
     return make(nodes, options_);
   }
 
-  error build(std::span<node const> given) noexcept {
+  named_error build(std::span<node const> given) noexcept {
     if (auto const no = nodes_.build(given, detail::node_order::by_name); no.code != errc::ok) {
       return no;
     }

@@ -106,7 +106,7 @@ class basic_token_ring : public detail::placement_base<basic_token_ring<Hash, Na
       sorted[i] = {tokens[i].point, i};
     }
     for (std::size_t i = 0; i < nodes.size(); ++i) {
-      if (!has[i]) return error{errc::empty, "ring: a node without tokens", i};
+      if (!has[i]) return detail::node_error(errc::empty, "ring: a node without tokens", nodes, i);
     }
     std::sort(sorted.data(), sorted.data() + tokens.size());
     std::size_t twice = tokens.size();
@@ -114,7 +114,9 @@ class basic_token_ring : public detail::placement_base<basic_token_ring<Hash, Na
       bool const same = sorted[i - 1].point == sorted[i].point;
       if (same) twice = std::min<std::size_t>(twice, sorted[i].node);
     }
-    if (twice < tokens.size()) return error{errc::duplicate, "ring: duplicate token", twice};
+    if (twice < tokens.size())
+      return named_error{{errc::duplicate, "ring: duplicate token", twice},
+                         detail::printable_name(nodes[tokens[twice].node].name)};
     for (std::size_t i = 0; i < tokens.size(); ++i) {
       sorted[i].node = made.index_of(nodes[tokens[sorted[i].node].node].name);
     }
@@ -133,6 +135,7 @@ class basic_token_ring : public detail::placement_base<basic_token_ring<Hash, Na
   }
 
   /// Adds the nodes that are new and gives the others their listed weight and zone, in this order.
+  /// Unlike `with_only`, it keeps the nodes that are not listed.
   /// The tokens are those of calling `with` or `reweighted` for each; errors and cost as of `with`.
   result<basic_token_ring> updated(std::span<node const> listed) const noexcept {
     if (this->empty()) return make(listed);
@@ -173,7 +176,7 @@ class basic_token_ring : public detail::placement_base<basic_token_ring<Hash, Na
   /// loses. Errors: no such node (`unknown`), and as of `make`.
   result<basic_token_ring> reweighted(detail::given_name<Name> name, double weight) const noexcept {
     std::uint32_t const i = index_of(name);
-    return detail::make_reweighted(nodes(), i, weight, [&](std::span<node const> all) {
+    return detail::make_reweighted(*this, Name{name}, weight, [&](std::span<node const> all) {
       return changed(all, all.subspan(i, 1));
     });
   }
@@ -230,11 +233,30 @@ class basic_token_ring : public detail::placement_base<basic_token_ring<Hash, Na
   }
 
  private:
+  friend detail::placement_options;
+
+  // For `with_only`: removes, then adds and reweights in the order of the list.
+  result<basic_token_ring> remake(std::span<node const> listed) const noexcept {
+    detail::unlisted_nodes<Name> gone;
+    auto differing = detail::shared_array<node>::allocate(listed.size());
+    if (!differing || !gone.build(*this, listed)) return detail::ring_out_of_memory;
+    if (gone.names().size() == this->size()) return make(listed);
+    // Only these: rebalancing a node whose weight stays would move keys for no reason.
+    node* const end =
+        std::copy_if(listed.begin(), listed.end(), differing.data(), [this](node const& each) {
+          std::uint32_t const i = index_of(each.name);
+          return i == no_node || nodes()[i].weight != each.weight;
+        });
+    auto const rest = without(gone.names());
+    if (!rest) return rest.error();
+    return rest->changed(listed, {differing.data(), end});
+  }
+
   std::uint32_t quota(std::uint32_t i) const noexcept {
     return static_cast<std::uint32_t>(points_of_weight(nodes()[i].weight));
   }
 
-  error begin(std::span<node const> given, std::uint64_t& quotas) noexcept {
+  named_error begin(std::span<node const> given, std::uint64_t& quotas) noexcept {
     auto const no = nodes_.build(given, detail::node_order::by_name);
     return no.code == errc::ok ? detail::count_points(given, quotas) : no;
   }

@@ -71,6 +71,7 @@ class typed_ring {
   using name_type = decltype(Placement::node::name);
   using placement_type = Placement;
   using hasher = typename Placement::hasher;
+  using synod_error_type = named_error;
   /// What `->` of a temporary `result` points to.
   template <class Base>
   struct as_temporary : detail::temporary_ring<Base, Node> {
@@ -134,23 +135,31 @@ class typed_ring {
     return without(std::span{names.begin(), names.size()}, empty...);
   }
 
-  /// Replaces the node of the same name, and applies its weight if `Projection` gives one. Errors:
-  /// `unknown`; `bad_input` for another zone, or for another weight in a placement without weights.
+  /// The next ring, which has exactly these nodes, as of `Placement::with_only`. It moves or copies
+  /// them as `make` does. If nodes have `==`, an equal node that is already there keeps its object.
+  template <class Nodes = std::initializer_list<Node>>
+    requires requires(Nodes& all) { std::begin(all); }
+  result<typed_ring> with_only(Nodes&& listed, std::same_as<allow_empty_t> auto... empty) const {
+    return relisted(entries_of(std::forward<Nodes>(listed)), empty...);
+  }
+
+  /// Replaces the node of the same name, and applies its weight and zone if `Projection` gives
+  /// them. Errors: `unknown`; those of `Placement` for the weight.
   result<typed_ring> replaced(Node changed) const {
     description const wanted = describe(changed);
     std::uint32_t const index = placement_.index_of(wanted.name);
-    if (index == no_node) return detail::ring_unknown_node;
+    if (index == no_node) return detail::unknown_node(name_type{wanted.name});
     node_view const old = placement_.nodes()[index];
-    if (has_weights && old.zone != wanted.zone)
-      return error{errc::bad_input, "typed_ring: to change a zone, remove the node and add it", 0};
+    bool const is_reweighted = has_weights && old.weight != wanted.weight;
+    if ((has_weights && old.zone != wanted.zone) ||
+        (is_reweighted && !weighted_placement<Placement>))
+      return redescribed(index, std::move(changed));
     entry_ptr const one = std::make_shared<entry const>(std::move(changed), *table_.get()[index]);
-    if (!has_weights || old.weight == wanted.weight)
-      return successor(result<Placement>{placement_}, {&one, 1});
     if constexpr (weighted_placement<Placement>) {
-      return successor(placement_.reweighted(old.name, wanted.weight), {&one, 1});
-    } else {
-      return error{errc::bad_input, "typed_ring: this placement has no weights", 0};
+      if (is_reweighted)
+        return successor(placement_.reweighted(old.name, wanted.weight), {&one, 1});
     }
+    return successor(result<Placement>{placement_}, {&one, 1});
   }
 
   /// `key` is text, bytes, an integer, or what `hash_members` takes.
@@ -176,6 +185,16 @@ class typed_ring {
     std::uint32_t const index = placement_.owner_index_of(hash);
     SYNOD_EXPECTS_OF(by, index != no_node, "typed_ring: no nodes");
     return table_.get()[index]->value;
+  }
+  /// The first of the key's replicas that `is_healthy` accepts, so the owner if possible; null if
+  /// it accepts no node. It may be called several times for a node.
+  template <class Key, detail::predicate_of<Node const&> IsHealthy>
+  Node const* owner_if(Key const& key, IsHealthy&& is_healthy) const& {
+    static_assert(sizeof(detail::key_check<Placement, Key>) != 0);
+    std::uint32_t const index = detail::owner_index_if(
+        placement_, hash_of(key),
+        [&](std::uint32_t i) { return static_cast<bool>(is_healthy(table_.get()[i]->value)); });
+    return index == no_node ? nullptr : &table_.get()[index]->value;
   }
   /// A lazy range of `Node const&`, the owner first, with `size()` and `shortfall()`.
   template <class Key>
@@ -232,6 +251,7 @@ class typed_ring {
   }
   /// The results of a temporary ring would dangle.
   Node const& owner(auto const&) const&& SYNOD_STORE_THE_RING;
+  Node const* owner_if(auto const&, auto&&) const&& SYNOD_STORE_THE_RING;
   Node const& owner_of(std::uint64_t) const&& SYNOD_STORE_THE_RING;
   std::span<Node const> replicas(auto const&, std::size_t,
                                  spread = {}) const&& SYNOD_STORE_THE_RING;
@@ -335,6 +355,40 @@ class typed_ring {
     views.reserve(all.size());
     for (entry_ptr const& each : all) views.push_back(each->view());
     return views;
+  }
+
+  /// `replaced`, for a change that only the whole list can express.
+  result<typed_ring> redescribed(std::uint32_t index, Node changed) const {
+    entry_ptr const one = std::make_shared<entry const>(std::move(changed));
+    std::vector<node_view> views(placement_.nodes().begin(), placement_.nodes().end());
+    views[index] = one->view();
+    std::span<node_view const> const listed{views};
+    result<Placement> placed = [&] {
+      if constexpr (requires { placement_.with_only(listed); }) {
+        return placement_.with_only(listed);
+      } else {  // a user's placement
+        return result<Placement>{
+            error{errc::bad_input,
+                  "typed_ring: this placement cannot change a node's weight or zone", 0}};
+      }
+    }();
+    if (!placed) return detail::caused_by(placed.error(), views[index].name);
+    return successor(std::move(placed), {&one, 1});
+  }
+  result<typed_ring> relisted(std::vector<entry_ptr> all, auto... empty) const {
+    std::vector<node_view> views = views_of(all);
+    for (std::size_t i = 0; i < all.size(); ++i) {
+      std::uint32_t const index = placement_.index_of(views[i].name);
+      if (index == no_node) continue;
+      node_view const old = placement_.nodes()[index];
+      if (!has_weights) views[i] = {views[i].name, old.weight, old.zone};
+      if constexpr (std::equality_comparable<Node>) {
+        if (old.zone != views[i].zone || !((*this)[index] == all[i]->value)) continue;
+        views[i] = {old.name, views[i].weight, old.zone};  // the listed object's texts go with it
+        all[i] = table_.get()[index];
+      }
+    }
+    return successor(placement_.with_only(std::span<node_view const>{views}, empty...), all);
   }
 
   static result<typed_ring> build(std::vector<entry_ptr> const& all, auto const&... option) {

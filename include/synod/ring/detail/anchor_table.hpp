@@ -158,23 +158,23 @@ class anchor_table {
     return true;
   }
 
-  /// Whether there is a bucket for another node.
-  bool has_room() const noexcept { return working_ < count() || !anchored_; }
-  /// This table with the bucket that was removed last, or a new one; false when the memory is not
-  /// to be had. There is room.
-  bool add_to(anchor_table const& now) noexcept {
-    bool const grows = now.working_ == now.count();
-    if (!copy(now, now.count() + (grows ? 1u : 0u))) return false;
-    std::uint32_t const back = grows ? now.count() : now.removed_last();
-    buckets_[back] = {};
-    ++working_;
+  /// Becomes `now` with as many working buckets as `nodes`, which a fixed capacity has room for:
+  /// removed buckets return, the last removed first, and then new ones are added. Returns false
+  /// when out of memory.
+  bool add_to(anchor_table const& now, std::uint32_t nodes) noexcept {
+    if (!copy(now, std::max(now.count(), nodes))) return false;
+    for (std::uint32_t bucket = 0; bucket < count(); ++bucket) {
+      if (now.rank_of(bucket) < nodes) buckets_[bucket] = {};
+    }
+    working_ = nodes;
     number_nodes();
     return true;
   }
 
-  /// The bucket that `add_to` takes.
-  std::uint32_t next_bucket() const noexcept {
-    return working_ == count() ? count() : removed_last();
+  /// A bucket's position in the list of the working buckets, followed by those that `add_to` takes.
+  std::uint32_t rank_of(std::uint32_t bucket) const noexcept {
+    if (bucket >= count()) return bucket;
+    return buckets_[bucket].left == 0 ? buckets_[bucket].link : buckets_[bucket].left;
   }
 
   std::uint32_t working() const noexcept { return working_; }
@@ -205,12 +205,6 @@ class anchor_table {
     working_ = now.working_;
     anchored_ = now.anchored_;
     return true;
-  }
-
-  std::uint32_t removed_last() const noexcept {
-    std::uint32_t at = 0;
-    while (buckets_[at].left != working_) ++at;
-    return at;
   }
 
   // Nodes are listed in the order of their buckets.

@@ -4,6 +4,7 @@
 
 #include "synod/base/detail/suspend_macros.inc"
 
+#include <cstdint>
 #include <type_traits>
 
 #include "synod/base/abi.hpp"
@@ -30,6 +31,19 @@ constexpr auto const& untyped(P const& ring) noexcept {
 }
 template <class P>
 using untyped_t = std::remove_cvref_t<decltype(untyped(std::declval<P const&>()))>;
+
+/// The node at an index, as `owner` returns it: its name, or the user's object.
+template <class P>
+constexpr decltype(auto) node_at(P const& ring, std::uint32_t index) noexcept {
+  if constexpr (typed_placement<P>) {
+    return ring[index];
+  } else {
+    auto name = ring.nodes()[index].name;
+    return name;
+  }
+}
+template <class P>
+using node_reference = decltype(node_at(std::declval<P const&>(), 0));
 
 template <class Key, class P>
 concept key_for = key_like<Key> || typed_placement<P>;

@@ -8,7 +8,9 @@
 #include <concepts>
 #include <cstddef>
 #include <cstdint>
+#include <ranges>
 #include <span>
+#include <type_traits>
 
 #include "synod/base/abi.hpp"
 #include "synod/base/detail/hook_probe.hpp"
@@ -28,6 +30,11 @@ template <class P>
 inline constexpr bool has_md5_keys = false;
 template <ketama Client>
 inline constexpr bool has_md5_keys<ketama_ring<Client>> = ketama_layout<Client>::md5_keys;
+
+template <class Keys>
+using listed_key = std::remove_cvref_t<std::ranges::range_reference_t<Keys>>;
+template <class Keys, class P>
+concept keys_for = std::ranges::sized_range<Keys> && key_for<listed_key<Keys>, P>;
 
 template <class P>
 concept has_owners_of = requires(P const& from, std::span<std::uint64_t const> hashes,
@@ -119,6 +126,21 @@ struct batch_lookup {
     std::size_t const count = hash_keys(from, next, end, hashes);
     if (count != 0) by_hash(from, {hashes, count}, out);
     return count;
+  }
+
+  /// Calls `visit(position, hash)` for each key in order.
+  template <class P, class Keys, class Visit>
+  void for_each_hash(P const& from, Keys& keys, Visit visit) const {
+    using key = listed_key<Keys>;
+    static_assert(sizeof(key_check<untyped_t<P>, key>) != 0);
+    static_assert(sizeof(lookup_report<wrong_lookup_hook<P, key>, P>) != 0);
+    std::uint64_t hashes[batch_block];
+    std::size_t position = 0;
+    auto const end = std::ranges::end(keys);
+    for (auto next = std::ranges::begin(keys); next != end;) {
+      std::size_t const count = hash_keys(from, next, end, hashes);
+      for (std::size_t i = 0; i < count; ++i) visit(position++, hashes[i]);
+    }
   }
 
  private:

@@ -35,38 +35,39 @@ auto make_with(std::span<Node const> nodes, std::span<Node const> added, Make ma
   for (std::size_t i = 0; i < added.size(); ++i) all[nodes.size() + i] = added[i];
   auto made = make(std::span<Node const>{all.data(), all.size()});
   if (made) return made;
-  error wrong = made.error();
-  wrong.place = wrong.place < nodes.size() ? 0 : wrong.place - nodes.size();
-  return wrong;
+  return after_first(made.error(), nodes.size());
 }
 
-/// `make` of these nodes but the one at an index, or `no_node` (`unknown`).
-template <class Node, class Make>
-auto make_without(std::span<Node const> nodes, std::uint32_t gone, Make make) noexcept
-    -> decltype(make(nodes)) {
-  if (gone == no_node) return ring_unknown_node;
-  if (nodes.size() == 1) return ring_last_node;
-  auto rest = shared_array<Node>::allocate(nodes.size());
+/// `make` of a placement's nodes but the named one.
+template <class Placement, class Name, class Make>
+result<Placement> make_without(Placement const& from, Name name, Make make) noexcept {
+  using node = basic_ring_node<Name>;
+  std::uint32_t const gone = from.index_of(name);
+  if (gone == no_node) return unknown_node(name);
+  if (from.size() == 1) return last_node(name);
+  auto rest = shared_array<node>::allocate(from.size());
   if (!rest) return ring_out_of_memory;
   std::size_t count = 0;
-  for (std::size_t i = 0; i < nodes.size(); ++i) {
-    if (i != gone) rest[count++] = nodes[i];
+  for (std::size_t i = 0; i < from.size(); ++i) {
+    if (i != gone) rest[count++] = from.nodes()[i];
   }
-  return make(std::span<Node const>{rest.data(), count});
+  return make(std::span<node const>{rest.data(), count});
 }
 
-/// `make` of these nodes, another weight for the one at an index, or `no_node` (`unknown`).
-template <class Node, class Make>
-auto make_reweighted(std::span<Node const> nodes, std::uint32_t changed, double weight,
-                     Make make) noexcept -> decltype(make(nodes)) {
-  if (changed == no_node) return ring_unknown_node;
-  auto all = shared_array<Node>::allocate(nodes.size());
+/// `make` of a placement's nodes, with another weight for the named one.
+template <class Placement, class Name, class Make>
+result<Placement> make_reweighted(Placement const& from, Name name, double weight,
+                                  Make make) noexcept {
+  using node = basic_ring_node<Name>;
+  std::uint32_t const changed = from.index_of(name);
+  if (changed == no_node) return unknown_node(name);
+  auto all = shared_array<node>::allocate(from.size());
   if (!all) return ring_out_of_memory;
-  for (std::size_t i = 0; i < nodes.size(); ++i) all[i] = nodes[i];
+  for (std::size_t i = 0; i < from.size(); ++i) all[i] = from.nodes()[i];
   all[changed].weight = weight;
-  auto made = make(std::span<Node const>{all.data(), all.size()});
+  auto made = make(std::span<node const>{all.data(), all.size()});
   if (made) return made;
-  return error{made.error().code, made.error().what, 0};
+  return caused_by(made.error(), name);
 }
 
 }  // namespace synod::inline SYNOD_ABI::detail

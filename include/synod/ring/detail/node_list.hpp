@@ -15,15 +15,50 @@
 
 #include "synod/base/abi.hpp"
 #include "synod/base/compiler.hpp"
+#include "synod/base/named_error.hpp"
 #include "synod/base/result.hpp"
 #include "synod/ring/node.hpp"
 
 namespace synod::inline SYNOD_ABI::detail {
 
 inline constexpr error ring_out_of_memory{errc::exhausted, "ring: out of memory", 0};
-inline constexpr error ring_unknown_node{errc::unknown, "ring: no node of that name", 0};
-inline constexpr error ring_last_node{errc::empty, "ring: no nodes would be left; pass allow_empty",
-                                      0};
+
+constexpr error_name printable_name(std::string_view name) noexcept {
+  return {name.data(), name.size()};
+}
+constexpr error_name printable_name(node_id name) noexcept { return error_name{name.value}; }
+
+/// An error about `nodes[index]`, with that place and name.
+constexpr named_error node_error(errc code, char const* what, auto const& nodes,
+                                 std::size_t index) noexcept {
+  return {{code, what, index}, printable_name(nodes[index].name)};
+}
+constexpr named_error unknown_node(auto name, std::size_t place = 0) noexcept {
+  return {{errc::unknown, "ring: no node of that name", place}, printable_name(name)};
+}
+constexpr named_error last_node(auto name, std::size_t place = 0) noexcept {
+  return {{errc::empty, "ring: no nodes would be left; pass allow_empty", place},
+          printable_name(name)};
+}
+/// The same error with an index in another list.
+constexpr named_error at_place(named_error wrong, std::uint64_t place) noexcept {
+  wrong.place = place;
+  return wrong;
+}
+/// The same error with an index that does not count the first `skipped` nodes.
+constexpr named_error after_first(named_error const& wrong, std::size_t skipped) noexcept {
+  return at_place(wrong, wrong.place < skipped ? 0 : wrong.place - skipped);
+}
+
+/// The error of changing one node. A sum may exceed its limit elsewhere, but this is the cause.
+constexpr named_error caused_by(error const& wrong, auto name) noexcept {
+  if (wrong.code == errc::exhausted) return wrong;
+  return {{wrong.code, wrong.what, 0}, printable_name(name)};
+}
+
+template <class Given, class Argument>
+concept predicate_of =
+    requires(Given& test, Argument argument) { static_cast<bool>(test(argument)); };
 
 /// A parameter for a name or a zone. Unlike `std::string_view`, it never reads beyond the end of an
 /// array of characters.
@@ -117,23 +152,24 @@ inline constexpr std::uint64_t max_ring_characters = std::uint64_t{1} << 32;
 /// name or a weight that is not finite and above zero (`bad_input`), more than `max_ring_nodes` or
 /// 4 GiB of names and zones (`too_large`). Counts the characters of names and zones.
 template <class Name>
-constexpr error check_nodes(std::span<basic_ring_node<Name> const> given,
-                            std::uint64_t& characters) noexcept {
-  if (given.empty()) return {errc::empty, "ring: no nodes", 0};
+constexpr named_error check_nodes(std::span<basic_ring_node<Name> const> given,
+                                  std::uint64_t& characters) noexcept {
+  if (given.empty()) return error{errc::empty, "ring: no nodes", 0};
   if (given.size() > max_ring_nodes) {
-    return {errc::too_large, "ring: more than 2^24 nodes", max_ring_nodes};
+    return node_error(errc::too_large, "ring: more than 2^24 nodes", given, max_ring_nodes);
   }
   characters = 0;
   for (std::size_t i = 0; i < given.size(); ++i) {
     if constexpr (std::is_same_v<Name, std::string_view>) {
-      if (given[i].name.empty()) return {errc::bad_input, "ring: a node without a name", i};
+      if (given[i].name.empty()) return error{errc::bad_input, "ring: a node without a name", i};
       characters += given[i].name.size();
     }
     if (!is_valid_weight(given[i].weight)) {
-      return {errc::bad_input, "ring: weights must be finite and positive", i};
+      return node_error(errc::bad_input, "ring: weights must be finite and positive", given, i);
     }
     characters += given[i].zone.size();
-    if (characters > max_ring_characters) return {errc::too_large, "ring: over 4 GiB of names", i};
+    if (characters > max_ring_characters)
+      return node_error(errc::too_large, "ring: over 4 GiB of names", given, i);
   }
   return {};
 }
@@ -141,12 +177,14 @@ constexpr error check_nodes(std::span<basic_ring_node<Name> const> given,
 /// Adds the points of all these nodes to `points`; where that is more than a ring holds,
 /// `too_large`.
 template <class Node>
-constexpr error count_points(std::span<Node const> nodes, std::uint64_t& points,
-                             ring_options const& options = {}) noexcept {
-  if (options.points_per_node == 0) return {errc::bad_option, "ring: points_per_node is zero", 0};
+constexpr named_error count_points(std::span<Node const> nodes, std::uint64_t& points,
+                                   ring_options const& options = {}) noexcept {
+  if (options.points_per_node == 0)
+    return error{errc::bad_option, "ring: points_per_node is zero", 0};
   for (std::size_t i = 0; i < nodes.size(); ++i) {
     points += points_for(nodes[i].weight, options);
-    if (points > max_ring_points) return {errc::too_large, "ring: more than 2^31 points", i};
+    if (points > max_ring_points)
+      return node_error(errc::too_large, "ring: more than 2^31 points", nodes, i);
   }
   return {};
 }
@@ -164,8 +202,8 @@ SYNOD_NOINLINE constexpr void order_by_name(std::span<basic_ring_node<Name> cons
 
 /// The earliest node in the list whose name stands before it, as a `duplicate`.
 template <class Name>
-constexpr error find_duplicate(std::span<basic_ring_node<Name> const> given,
-                               std::uint32_t const* order) noexcept {
+constexpr named_error find_duplicate(std::span<basic_ring_node<Name> const> given,
+                                     std::uint32_t const* order) noexcept {
   std::size_t first = given.size();
   for (std::size_t i = 1; i < given.size(); ++i) {
     if (given[order[i - 1]].name == given[order[i]].name) {
@@ -173,7 +211,7 @@ constexpr error find_duplicate(std::span<basic_ring_node<Name> const> given,
     }
   }
   if (first == given.size()) return {};
-  return {errc::duplicate, "ring: duplicate node name", first};
+  return node_error(errc::duplicate, "ring: duplicate node name", given, first);
 }
 
 }  // namespace synod::inline SYNOD_ABI::detail

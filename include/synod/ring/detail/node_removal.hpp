@@ -20,15 +20,14 @@ class node_removal {
   /// Errors, with the index in `names`: a missing or repeated name (`unknown`); no node would be
   /// left (`empty`).
   template <class Placement>
-  error build(Placement const& from, std::span<Name const> names) noexcept {
+  named_error build(Placement const& from, std::span<Name const> names) noexcept {
     indices_ = shared_array<std::uint32_t>::allocate(from.size());
     if (!indices_) return ring_out_of_memory;
     for (std::uint32_t i = 0; i < from.size(); ++i) indices_[i] = i;
     for (std::size_t i = 0; i < names.size(); ++i) {
       std::uint32_t const gone = from.index_of(names[i]);
-      if (gone == no_node || indices_[gone] == no_node)
-        return {errc::unknown, ring_unknown_node.what, i};
-      if (i + 1 == from.size()) return {errc::empty, ring_last_node.what, i};
+      if (gone == no_node || indices_[gone] == no_node) return unknown_node(names[i], i);
+      if (i + 1 == from.size()) return last_node(names[i], i);
       indices_[gone] = no_node;
     }
     rest_ = shared_array<basic_ring_node<Name>>::allocate(from.size() - names.size());
@@ -52,6 +51,34 @@ class node_removal {
  private:
   shared_array<basic_ring_node<Name>> rest_;
   shared_array<std::uint32_t> indices_;
+};
+
+/// The nodes of a placement that a new list of nodes omits.
+template <class Name>
+class unlisted_nodes {
+ public:
+  /// Returns false when out of memory.
+  template <class Placement>
+  bool build(Placement const& from, std::span<basic_ring_node<Name> const> listed) noexcept {
+    auto is_listed = shared_array<bool>::allocate(from.size());
+    names_ = shared_array<Name>::allocate(from.size());
+    if (!is_listed || !names_) return false;
+    for (std::size_t i = 0; i < from.size(); ++i) is_listed[i] = false;
+    for (auto const& each : listed) {
+      if (std::uint32_t const i = from.index_of(each.name); i != no_node) is_listed[i] = true;
+    }
+    for (std::size_t i = from.size(); i-- > 0;) {
+      if (!is_listed[i]) names_[count_++] = from.nodes()[i].name;
+    }
+    return true;
+  }
+
+  /// From the last node to the first. This order of removal decides owners, so it is fixed.
+  std::span<Name const> names() const noexcept { return {names_.data(), count_}; }
+
+ private:
+  shared_array<Name> names_;
+  std::size_t count_ = 0;
 };
 
 }  // namespace synod::inline SYNOD_ABI::detail

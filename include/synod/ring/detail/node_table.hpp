@@ -37,7 +37,7 @@ class node_table {
   /// none (`empty`), no name or a weight that is not finite and above zero (`bad_input`), a name
   /// for the second time (`duplicate`), more than `max_ring_nodes` or 4 GiB of names and zones
   /// (`too_large`); and `exhausted`.
-  error build(std::span<node const> given, node_order wanted) noexcept {
+  named_error build(std::span<node const> given, node_order wanted) noexcept {
     std::uint64_t characters = 0;
     if (auto const wrong = check_nodes(given, characters); wrong.code != errc::ok) return wrong;
 
@@ -62,15 +62,16 @@ class node_table {
 
   /// Takes further nodes into a table that is in order of names, and writes for each old index the
   /// new one. Errors as of `build`, `empty` excepted; then nothing has changed. O(all nodes).
-  error add(std::span<node const> given, std::span<std::uint32_t> moved_to) noexcept {
+  named_error add(std::span<node const> given, std::span<std::uint32_t> moved_to) noexcept {
     std::uint64_t characters = 0;
     if (auto const wrong = check_nodes(given, characters); wrong.code != errc::ok) return wrong;
     if (given.size() > max_ring_nodes - size()) {
-      return {errc::too_large, "ring: more than 2^24 nodes", max_ring_nodes - size()};
+      return node_error(errc::too_large, "ring: more than 2^24 nodes", given,
+                        max_ring_nodes - size());
     }
     characters += own_characters();
     if (characters > max_ring_characters) {
-      return {errc::too_large, "ring: over 4 GiB of names", 0};
+      return error{errc::too_large, "ring: over 4 GiB of names", 0};
     }
     auto order = shared_array<std::uint32_t>::allocate(given.size());
     auto texts = shared_array<char>::allocate(characters);
@@ -100,7 +101,8 @@ class node_table {
       take(next);
     }
     while (old < size()) take_old();
-    if (twice < given.size()) return {errc::duplicate, "ring: duplicate node name", twice};
+    if (twice < given.size())
+      return node_error(errc::duplicate, "ring: duplicate node name", given, twice);
     return commit(std::move(texts), std::move(nodes));
   }
 

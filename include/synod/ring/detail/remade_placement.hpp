@@ -29,13 +29,13 @@ class remade_placement : public placement_base<Placement, Hash, Name> {
 
   /// This placement without one node. Errors: no such node (`unknown`); the last one (`empty`).
   result<Placement> without(Name name) const noexcept {
-    return make_without(self().nodes(), self().index_of(name), remake());
+    return make_without(self(), name, remake());
   }
 
   /// This placement with another weight for one node. Errors: no such node (`unknown`), and as of
   /// `make`.
   result<Placement> reweighted(given_name<Name> name, double weight) const noexcept {
-    return make_reweighted(self().nodes(), self().index_of(Name{name}), weight, remake());
+    return make_reweighted(self(), Name{name}, weight, remake());
   }
 
  private:

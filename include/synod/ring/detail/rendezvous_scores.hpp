@@ -141,6 +141,23 @@ class rendezvous_cursor {
     look_ahead([last](rendezvous_distance const& one) { return last < one; });
   }
 
+  /// For a new cursor: the nearest node that `accepts`, or `no_node`. O(nodes) in all.
+  template <class Accepts>
+  constexpr std::uint32_t first_accepted(Accepts accepts) const {
+    for (std::uint32_t i = 0; i < found_; ++i) {
+      if (accepts(ahead_[i].node)) return ahead_[i].node;
+    }
+    rendezvous_distance best;
+    for (std::uint32_t i = 0; i < nodes_.count; ++i) {
+      std::uint64_t const plain = nodes_.plain(hash_, i);
+      if (best.node != no_node && is_beyond(plain, i, best)) continue;
+      if (!accepts(i)) continue;
+      rendezvous_distance const one = nodes_.distance(plain, i);
+      if (best.node == no_node || one < best) best = one;
+    }
+    return best.node;
+  }
+
  private:
   static constexpr std::uint32_t most_ahead = 4;
 

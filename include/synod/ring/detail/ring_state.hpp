@@ -65,15 +65,19 @@ struct ring_state {
     for (std::size_t i = 0; i < all.size(); ++i) {
       std::uint32_t const index = names.index_of(all[i]->view().name);
       if (index == no_node) continue;
-      if (is_given[index]) return error{errc::duplicate, "ring: duplicate node name", i};
+      error_name const name = printable_name(all[i]->view().name);
+      if (is_given[index])
+        return named_error{{errc::duplicate, "ring: duplicate node name", i}, name};
       if (Typed::has_weights && all[i]->view() != names.nodes()[index])
-        return error{errc::bad_input, "load_ring: an object's weight or zone is not the saved one",
-                     i};
+        return named_error{
+            {errc::bad_input, "load_ring: an object's weight or zone is not the saved one", i},
+            name};
       is_given[index] = true;
     }
     for (std::size_t i = 0; i < names.size(); ++i) {
       if (!is_given[i])
-        return error{errc::unknown, "load_ring: no object has a saved node's name", i};
+        return node_error(errc::unknown, "load_ring: no object has a saved node's name",
+                          names.nodes(), i);
     }
     return Typed{}.successor(names, all);
   }

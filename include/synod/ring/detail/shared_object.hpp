@@ -19,6 +19,7 @@ class shared_object {
   shared_object(shared_object const& other) noexcept : held_(other.held_) {
     if (held_ != nullptr) SYNOD_REFCOUNT_INCREMENT(held_->owners);
   }
+  shared_object(shared_object&& other) noexcept : held_(std::exchange(other.held_, nullptr)) {}
   shared_object& operator=(shared_object other) noexcept {
     std::swap(held_, other.held_);
     return *this;
@@ -27,12 +28,17 @@ class shared_object {
     if (held_ != nullptr && SYNOD_REFCOUNT_DECREMENT(held_->owners) == 0) delete held_;
   }
 
-  /// Once. Returns its copy of `value`, or null.
+  /// Once. Returns the new object, or null.
   template <class T>
-  T const* hold(T const& value) noexcept {
-    auto* const made = new (std::nothrow) box<T>(value);
+  T* emplace(auto const&... arguments) noexcept {
+    auto* const made = new (std::nothrow) box<T>(arguments...);
     held_ = made;
     return made == nullptr ? nullptr : &made->value;
+  }
+  /// `emplace` of a copy.
+  template <class T>
+  T const* hold(T const& value) noexcept {
+    return emplace<T>(value);
   }
 
  private:
@@ -42,7 +48,7 @@ class shared_object {
   };
   template <class T>
   struct box final : counted {
-    explicit box(T given) : value(std::move(given)) {}
+    explicit box(auto const&... arguments) : value(arguments...) {}
     T value;
   };
 
