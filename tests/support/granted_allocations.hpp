@@ -17,12 +17,13 @@ namespace synod::test {
 inline std::size_t allocations = 0;  // ever made
 inline std::size_t alive = 0;
 inline std::size_t left = ~std::size_t{0};  // how many more are granted
+inline std::size_t single_failure_in = 0;   // only the allocation that takes this to 0 fails
 inline std::size_t bytes_alive = 0;
 inline std::size_t most_bytes_alive = 0;
 inline std::size_t bytes_taken = 0;  // in all
 
 inline void* take(std::size_t size, std::align_val_t alignment) noexcept {
-  if (left == 0) return nullptr;
+  if (left == 0 || (single_failure_in != 0 && --single_failure_in == 0)) return nullptr;
   --left;
   ++allocations;
   ++alive;
@@ -68,10 +69,16 @@ void* operator new(std::size_t size, std::align_val_t alignment, std::nothrow_t 
 void* operator new(std::size_t size, std::nothrow_t const&) noexcept {
   return synod::test::take(size, std::align_val_t{alignof(std::max_align_t)});
 }
+void* operator new(std::size_t size, std::align_val_t alignment) {
+  if (void* const memory = synod::test::take(size, alignment)) return memory;
+#if defined(__cpp_exceptions)
+  throw std::bad_alloc{};
+#else
+  std::abort();
+#endif
+}
 void* operator new(std::size_t size) {
-  void* const memory = synod::test::take(size, std::align_val_t{alignof(std::max_align_t)});
-  if (memory == nullptr) std::abort();
-  return memory;
+  return operator new(size, std::align_val_t{alignof(std::max_align_t)});
 }
 void operator delete(void* memory) noexcept {
   if (memory != nullptr) --synod::test::alive;
@@ -84,3 +91,6 @@ void* operator new[](std::size_t size) { return operator new(size); }
 void operator delete[](void* memory) noexcept { operator delete(memory); }
 void operator delete[](void* memory, std::size_t) noexcept { operator delete(memory); }
 void operator delete(void* memory, std::align_val_t) noexcept { operator delete(memory); }
+void operator delete(void* memory, std::size_t, std::align_val_t) noexcept {
+  operator delete(memory);
+}
