@@ -16,27 +16,27 @@
 #include "synod/ring/jump_back.hpp"
 #include "synod/ring/ketama.hpp"
 #include "synod/ring/maglev.hpp"
+#include "synod/ring/nginx_ring.hpp"
 #include "synod/ring/rendezvous.hpp"
 #include "synod/ring/thinned_ring.hpp"
 #include "synod/ring/token_ring.hpp"
+#include "synod/ring/twemproxy_ring.hpp"
 
 namespace synod_ring {
 
 /// Throws `bad_input`, naming the node at fault.
-template <class Placement, class Node>
-Placement value_or_throw(synod::result<Placement> made, std::vector<Node> const& nodes) {
+template <class Placement>
+Placement value_or_throw(synod::result<Placement> made) {
   if (made) return std::move(made).value();
-  synod::error const wrong = made.error();
+  synod::named_error const& wrong = made.error();
   std::string message = wrong.what;
-  if (wrong.code != synod::errc::exhausted && wrong.place < nodes.size()) {
-    message.append(": ").append(text::excerpt(nodes[wrong.place].name));
-  }
+  if (!wrong.name.empty()) message.append(": ").append(text::excerpt(wrong.name.c_str()));
   throw bad_input{message};
 }
 
 template <class Placement, class Node>
 Placement placed(std::vector<Node> const& nodes) {
-  return value_or_throw(Placement::make(nodes), nodes);
+  return value_or_throw(Placement::make(nodes));
 }
 
 /// An algorithm by the name that the command line has for it.
@@ -55,7 +55,19 @@ inline constexpr std::tuple algorithm_list{
     algorithm<synod::jump_back>{"jump_back"},
     algorithm<synod::jump>{"jump"},
     algorithm<synod::ketama_ring<synod::ketama::libmemcached>>{"ketama_libmemcached"},
+    algorithm<synod::ketama_ring<synod::ketama::libmemcached_unweighted>>{
+        "ketama_libmemcached_unweighted"},
     algorithm<synod::ketama_ring<synod::ketama::spymemcached>>{"ketama_spymemcached"},
+    algorithm<synod::ketama_ring<synod::ketama::spymemcached_weighted>>{
+        "ketama_spymemcached_weighted"},
+    algorithm<synod::ketama_ring<synod::ketama::libketama>>{"ketama_libketama"},
+    algorithm<synod::ketama_ring<synod::ketama::libketama_in_double>>{"ketama_libketama_in_double"},
+    algorithm<synod::twemproxy_ring<>>{"twemproxy"},
+    algorithm<synod::twemproxy_ring<synod::twemproxy_hash::md5>>{"twemproxy_md5"},
+    algorithm<synod::twemproxy_ring<synod::twemproxy_hash::one_at_a_time>>{
+        "twemproxy_one_at_a_time"},
+    algorithm<synod::twemproxy_ring<synod::twemproxy_hash::crc32a>>{"twemproxy_crc32a"},
+    algorithm<synod::nginx_ring>{"nginx"},
     algorithm<synod::envoy_ring>{"envoy_ring"},
     algorithm<synod::envoy_maglev>{"envoy_maglev"},
 };

@@ -119,7 +119,7 @@ void show_plan(std::vector<synod::ring_node> const& before,
                answer_form form, std::ostream& out) {
   with_algorithm(form.algorithm, [&]<class P>(algorithm<P>) {
     auto const now = placed<P>(before);
-    show(now, transition(now, difference(now, after)), keys, wishes, form.how, out);
+    show(now, transition(now, after), keys, wishes, form.how, out);
   });
 }
 

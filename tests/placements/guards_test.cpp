@@ -68,6 +68,8 @@ TEST_CASE("lists beyond a ring's limits are rejected", "[ring]") {
     }
     CHECK(numbered_hash_ring::make(nodes.all()).error() ==
           error{errc::too_large, "", max_ring_nodes});
+    CHECK(numbered_hash_ring::make({7})->with(nodes.all()).error() ==
+          error{errc::too_large, "", max_ring_nodes - 1});
     CHECK(token_ring::make({"a"}, tokens.all()).error() ==
           error{errc::too_large, "", max_ring_points});
 
@@ -160,12 +162,28 @@ TEST_CASE("using a node that is not there is a contract violation", "[ring]") {
         "bounded loads: no node has this index");
   CHECK(misuse([&] { return bounded_loads<hash_ring, no_room>::make(ring)->assign("key"); }) ==
         "bounded loads: no node has room");
+  auto const some = test::typed<hash_ring>::make({{"a"}}).value();
+  CHECK(misuse([&] { return plan(some, none); }).starts_with("typed_ring: "));
   shared_loads<hash_ring>::place const nowhere;
   CHECK(misuse([&] { return nowhere.node(); }) == "shared_loads: this place is empty");
   CHECK(misuse([&] { return copies(ring, ring, 17, spread::nodes); }) ==
         "ring: copies: more than 16 replicas");
   CHECK(violation_of([] { jump_buckets_of({}, 0, {}); }).starts_with("jump: no buckets"));
   CHECK(violation_of([] { jump_back_buckets_of({}, 0, {}); }).starts_with("jump_back: no buckets"));
+}
+
+TEST_CASE("a lazy replica set beyond 16 nodes equals the one in a span", "[ring]") {
+  std::vector<ring_node> nodes;
+  for (int i = 0; i < 24; ++i) nodes.push_back({std::to_string(i), 0.1, std::to_string(i % 20)});
+  auto const ring = hash_ring::make(nodes).value();
+  std::vector<std::uint32_t> filled(24);
+  for (int key = 0; key < 20; ++key) {
+    std::vector<std::uint32_t> lazy;
+    for (auto const name : ring.replicas(key, 24, spread::zones_first))
+      lazy.push_back(ring.index_of(name));
+    REQUIRE(ring.replicas(key, filled, spread::zones_first).found == 24);
+    REQUIRE(lazy == filled);
+  }
 }
 
 TEST_CASE("rare walks find the last open node", "[ring]") {

@@ -63,12 +63,12 @@ class node_table {
   /// Takes further nodes into a table that is in order of names, and writes for each old index the
   /// new one. Errors as of `build`, `empty` excepted; then nothing has changed. O(all nodes).
   named_error add(std::span<node const> given, std::span<std::uint32_t> moved_to) noexcept {
-    std::uint64_t characters = 0;
-    if (auto const wrong = check_nodes(given, characters); wrong.code != errc::ok) return wrong;
     if (given.size() > max_ring_nodes - size()) {
       return node_error(errc::too_large, "ring: more than 2^24 nodes", given,
                         max_ring_nodes - size());
     }
+    std::uint64_t characters = 0;
+    if (auto const wrong = check_nodes(given, characters); wrong.code != errc::ok) return wrong;
     characters += own_characters();
     if (characters > max_ring_characters) {
       return error{errc::too_large, "ring: over 4 GiB of names", 0};
