@@ -161,6 +161,7 @@ void line_table::apply(line_change const& change, slot_numbers&& numbers, Move m
 
 /// Whether a change is better made point by point: it is small, the points lie as evenly as hashes
 /// do, and there is room where they go.
+template <int = 0>  // compiled only where it is used
 inline bool is_small_change(line_table const& table, line_change const& change) noexcept {
   point_store const& store = table.store();
   std::size_t const edits = change.removed.size() + change.added.size();
@@ -182,6 +183,7 @@ inline bool is_small_change(line_table const& table, line_change const& change) 
 
 /// A table of all points after a change, laid out anew. False when the memory is not to be had.
 /// O(points + buckets).
+template <int = 0>  // compiled only where it is used
 inline bool merge_change(line_table const& from, line_change const& change,
                          line_table& made) noexcept {
   if (!made.begin(from.size() + change.added.size() - change.removed.size(), change.nodes)) {

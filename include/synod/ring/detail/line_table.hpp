@@ -46,6 +46,7 @@ class line_table {
   point_store& store() noexcept { return store_; }
 
   /// Lays the lines over the points that were laid out. False when the memory is not to be had.
+  template <int = 0>  // compiled only where it is used
   bool lay_lines() noexcept {
     if (slots_ <= narrow_line::nodes) {
       narrow_ = shared_array<narrow_line>::allocate(store_.buckets());
@@ -59,6 +60,7 @@ class line_table {
 
   /// Gives the table memory of its own where it shares it. False when that is not to be had; then
   /// it is as it was.
+  template <int = 0>  // compiled only where it is used
   bool own_memory() noexcept {
     if (narrow_.sole_owner() && wide_.sole_owner() && store_.sole_owner()) return true;
     line_table own = *this;

@@ -57,6 +57,7 @@ class radix_layout {
     return store_.bucket_of(point) >> point_store::segment_bits;
   }
 
+  template <int = 0>  // compiled only where it is used
   std::uint32_t count_segments(std::uint64_t const* points, std::uint64_t count) noexcept {
     for (std::size_t i = 0; i < store_.segments(); ++i) ends_[i] = 0;
     for (std::uint64_t i = 0; i < count; ++i) ++ends_[segment_of(points[i])];

@@ -88,6 +88,7 @@ class point_store {
   std::uint32_t* slots() noexcept { return slots_.data(); }
 
   /// The position of point i in the order of the ring. O(log segments).
+  template <int = 0>  // compiled only where it is used
   std::uint32_t position_of(std::uint32_t i) const noexcept {
     std::uint32_t const* const ranks = ranks_.data();
     auto const s =
