@@ -62,15 +62,19 @@ struct stored_as<T> {
   using type = typename T::template as_temporary<derivable<T>>;
 };
 
+struct no_derived_error;
 /// `error`, or the class derived from it that `T` selects (base/named_error.hpp).
 template <class T>
 struct error_of {
   using type = error;
+  // Instead of a constraint, which g++ 12 misjudges after an unrelated compile error.
+  using derived = no_derived_error;
 };
 template <class T>
   requires requires { typename T::synod_error_type; }
 struct error_of<T> {
   using type = typename T::synod_error_type;
+  using derived = type;
 };
 
 /// A value that is itself tested with `if`, so that `if (f())` would seem to test it.
@@ -91,9 +95,7 @@ class [[nodiscard]] result {
   constexpr result(T const& value) : value_(std::in_place, value) {}
   constexpr result(T&& value) : value_(std::in_place, std::move(value)) {}
   constexpr result(synod::error failure) : error_(failure) {}
-  constexpr result(error_type const& failure)
-    requires(!std::same_as<error_type, synod::error>)
-      : error_(failure) {}
+  constexpr result(typename detail::error_of<T>::derived const& failure) : error_(failure) {}
 
   constexpr explicit operator bool() const& noexcept { return value_.has_value(); }
   explicit operator bool() const&&  // true even for a no: test its .value(), or has_value()
