@@ -400,7 +400,8 @@ class typed_ring {
     if (!placed) return placed.error();
     typed_ring next;
     next.placement_ = std::move(placed).value();
-    next.table_.reset(new entry_ptr[next.placement_.size()]);
+    // Not `reset(new ...[])`: if `reset` throws, g++ 12 destroys the elements twice.
+    next.table_ = std::make_unique<entry_ptr[]>(next.placement_.size());
     for (std::span<entry_ptr const> const some :
          {std::span<entry_ptr const>{table_.get(), size()}, added}) {
       for (entry_ptr const& each : some) {
