@@ -174,6 +174,7 @@ TEST_CASE("using a node that is not there is a contract violation", "[ring]") {
 
 TEST_CASE("a lazy replica set beyond 16 nodes equals the one in a span", "[ring]") {
   std::vector<ring_node> nodes;
+  nodes.reserve(24);
   for (int i = 0; i < 24; ++i) nodes.push_back({std::to_string(i), 0.1, std::to_string(i % 20)});
   auto const ring = hash_ring::make(nodes).value();
   std::vector<std::uint32_t> filled(24);
