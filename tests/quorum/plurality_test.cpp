@@ -143,8 +143,8 @@ TEST_CASE("elections that cannot be held are refused", "[quorum][plurality]") {
   CHECK(small::make(1, std::size_t{0}).error() == error{errc::empty, "", 0});
   CHECK(small::make(3, 1).error() == error{errc::too_large, "", 3});
   CHECK(small::make(2, 4).error() == error{errc::too_large, "", 4});
-  std::array<std::uint64_t, 2> const nothing{1, 0};
-  CHECK(small::make(2, nothing).error() == error{errc::bad_input, "", 1});
+  std::array<std::uint64_t, 2> const nothing{0, 0};
+  CHECK(small::make(2, nothing).error() == error{errc::empty, "", 0});
   std::array<std::uint64_t, 2> const vast{1, ~std::uint64_t{0}};
   CHECK(small::make(2, vast).error() == error{errc::too_large, "", 1});
   CHECK(small::of(2, {0, 2}).error() == error{errc::unknown, "", 1});

@@ -92,14 +92,23 @@ TEST_CASE("a weighted majority of equal votes is the majority", "[quorum][system
   }
 }
 
-TEST_CASE("Gifford's read quorums meet write quorums, and these each other", "[quorum][systems]") {
+TEST_CASE("Gifford's read quorums meet write quorums", "[quorum][systems]") {
   auto const pair = weighted_pair::make({2, 1, 1}, 2, 3).value();  // his second example
   CHECK(least_in_common(pair.reads(), pair.writes()) >= 1);
   CHECK(least_in_common(pair.writes(), pair.writes()) >= 1);
   CHECK(least_in_common(pair.reads(), pair.reads()) == 0);
   CHECK(weighted_pair::make({2, 1, 1}, 1, 3).error() == error{errc::bad_input, "", 2});
-  CHECK(weighted_pair::make({2, 1, 1}, 3, 2).error() == error{errc::bad_input, "", 3});
   CHECK(weighted_pair::make({2, 1, 1}, 5, 3).error() == error{errc::bad_input, "", 5});
+}
+
+TEST_CASE("a weighted pair takes the sizes that a flexible one does", "[quorum][systems]") {
+  for (std::size_t reads = 0; reads <= 5; ++reads) {
+    for (std::size_t writes = 0; writes <= 5; ++writes) {
+      auto const pair = weighted_pair::make({2, 1, 0, 1}, reads, writes);
+      CHECK(pair.has_value() == flexible::make(4, reads, writes).has_value());
+      if (pair) CHECK(least_in_common(pair->reads(), pair->writes()) >= 1);
+    }
+  }
 }
 
 TEST_CASE("flexible pairs meet across, and only what meets is made", "[F8][quorum][systems]") {
@@ -339,7 +348,7 @@ TEST_CASE("what cannot be a system is refused, with the place", "[quorum][system
   CHECK(threshold::make(4, 3).error() == error{errc::bad_input, "", 4});
   CHECK(threshold::make(3, 65536).error() == error{errc::too_large, "", 65536});
   CHECK(weighted::make(std::span<std::uint64_t const>{}).error() == error{errc::empty, "", 0});
-  CHECK(weighted::make({1, 0, 2}).error() == error{errc::bad_input, "", 1});
+  CHECK(weighted::make({0, 0}).error() == error{errc::empty, "", 0});
   CHECK(weighted::make({1, ~std::uint64_t{0}, 2}).error() == error{errc::too_large, "", 1});
   CHECK(weighted::make({1, 2}, 0).error() == error{errc::bad_input, "", 0});
   CHECK(weighted::make({1, 2}, 4).error() == error{errc::bad_input, "", 4});

@@ -16,7 +16,7 @@
 
 namespace synod::inline SYNOD_ABI {
 
-/// More than half of the votes, where `Votes(node)` tells how many a node has, at least 1:
+/// More than half of the votes, where `Votes(node)` tells how many a node has, possibly 0:
 ///
 ///     constexpr int votes(synod::node_id node) { return node.value == 1 ? 2 : 1; }
 ///     option::quorum<synod::by_votes<votes>>
@@ -24,14 +24,18 @@ namespace synod::inline SYNOD_ABI {
 /// Any two quorums meet, whoever votes. Gifford, Weighted Voting for Replicated Data, 1979.
 template <auto Votes>
 struct by_votes {
-  /// Errors: those of `weighted::make`.
+  /// Errors: those of `weighted::make`; `bad_input` (negative votes; place: the node's id).
   static constexpr result<weighted> of(std::span<node_id const> voters) noexcept {
     std::array<std::uint64_t, voter_set::max_slots> votes{};
     if (voters.size() > votes.size()) {
       return error{errc::too_large, "by_votes: more than 64 voters", voters.size()};
     }
     for (std::size_t slot = 0; slot < voters.size(); ++slot) {
-      votes[slot] = static_cast<std::uint64_t>(Votes(voters[slot]));
+      auto const given = Votes(voters[slot]);
+      if (given != 0 && !(given > 0)) {
+        return error{errc::bad_input, "by_votes: a node has negative votes", voters[slot].value};
+      }
+      votes[slot] = static_cast<std::uint64_t>(given);
     }
     return weighted::make(std::span<std::uint64_t const>{votes}.first(voters.size()));
   }

@@ -47,7 +47,10 @@ struct plurality_result {
 /// first candidate. No allocation; linear in the candidates.
 template <std::size_t Candidates = 8, std::size_t Voters = 64>
 class plurality {
-  static_assert(Candidates > 0 && Voters > 0 && Voters <= max_members, "plurality: who votes?");
+  static_assert(Candidates > 0, "plurality<Candidates, Voters>: Candidates must be at least 1");
+  static_assert(Voters > 0 && Voters <= max_members,
+                "plurality<Candidates, Voters>: Voters must be from 1 to 65535; a value_tally "
+                "takes any number");
 
  public:
   /// In place of a candidate: a vote for nobody.
@@ -68,22 +71,21 @@ class plurality {
     made.rule_ = rule;
     return made;
   }
-  /// Voters of several votes each. Errors: the same; `bad_input` (a voter without a vote; place:
-  /// which), `too_large` (the sum of all votes leaves 64 bits; place: the voter that does it).
+  /// Voters of any number of votes each. Errors: the same; `empty` (all weights are zero),
+  /// `too_large` (the sum of all votes leaves 64 bits; place: the voter that does it).
   static constexpr result<plurality> make(std::size_t candidates,
                                           std::span<std::uint64_t const> weights,
                                           tie_rule rule = tie_rule::elect_nobody) noexcept {
     if (error const wrong = check(candidates, weights.size()); wrong.code != errc::ok) return wrong;
     plurality made;
     for (std::size_t voter = 0; voter < weights.size(); ++voter) {
-      if (weights[voter] == 0)
-        return error{errc::bad_input, "plurality: a voter has no vote", voter};
       if (weights[voter] > ~made.out_) {
         return error{errc::too_large, "plurality: the sum of all votes overflows", voter};
       }
       made.weights_[voter] = weights[voter];
       made.out_ += weights[voter];
     }
+    if (made.out_ == 0) return error{errc::empty, "plurality: all weights are zero", 0};
     made.candidates_ = candidates;
     made.rule_ = rule;
     return made;

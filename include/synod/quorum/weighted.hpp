@@ -25,9 +25,9 @@ class basic_weighted {
   /// Of nobody: no quorum.
   constexpr basic_weighted() = default;
 
-  /// More than half of all votes. Errors: `empty` (no members), `too_large` (more than Capacity,
-  /// place: how many; or the sum of all votes leaves 64 bits, place: the member that does it),
-  /// `bad_input` (a member without a vote is none; place: which).
+  /// More than half of all votes; a member may have none. Errors: `empty` (no members, or no votes
+  /// at all), `too_large` (more than Capacity, place: how many; or the sum of all votes leaves 64
+  /// bits, place: the member that does it).
   static constexpr result<basic_weighted> make(std::span<std::uint64_t const> votes) noexcept {
     return of(votes.data(), votes.size());
   }
@@ -70,13 +70,13 @@ class basic_weighted {
     basic_weighted made;
     std::uint64_t total = 0;
     for (std::size_t slot = 0; slot < n; ++slot) {
-      if (votes[slot] == 0) return error{errc::bad_input, "weighted: a member has no vote", slot};
       if (votes[slot] > ~total) {
         return error{errc::too_large, "weighted: the sum of all votes overflows", slot};
       }
       total += votes[slot];
       made.votes_[slot] = votes[slot];
     }
+    if (total == 0) return error{errc::empty, "weighted: all weights are zero", 0};
     made.size_ = static_cast<std::uint16_t>(n);
     made.total_ = total;
     made.needed_ = SYNOD_MUTANT(Q03, total / 2 + 1, total / 2 + total % 2);
@@ -102,15 +102,15 @@ class basic_weighted {
 
 using weighted = basic_weighted<64>;
 
-/// Gifford's pair: r votes to read, w to write, of V in all; r + w > V so that a read sees the last
-/// write, 2w > V so that there is a last one.
+/// `flexible` with weights: r votes to read and w to write, of V in all, with r + w > V. Two write
+/// quorums intersect only if also 2w > V. Paxos does not need that, because ballots order writes.
 template <std::size_t Capacity>
 class basic_weighted_pair {
  public:
   constexpr basic_weighted_pair() = default;
 
-  /// Errors: those of `weighted` for either number; `bad_input` where a read can miss a write or a
-  /// write another (place: the least `reads`, or `writes`, that cannot).
+  /// Errors: those of `weighted` for either number; `bad_input` where a read can miss a write
+  /// (place: the least `reads` that cannot).
   static constexpr result<basic_weighted_pair> make(std::span<std::uint64_t const> votes,
                                                     std::uint64_t reads,
                                                     std::uint64_t writes) noexcept {
@@ -140,9 +140,6 @@ class basic_weighted_pair {
     if (!write) return write.error();
     std::uint64_t const total = read->votes_in_all();
     std::uint64_t const writes = write->votes_needed();
-    if (writes <= total / 2) {
-      return error{errc::bad_input, "weighted: two write quorums may be disjoint", total / 2 + 1};
-    }
     if (read->votes_needed() <= total - writes) {
       return error{errc::bad_input, "weighted: a read quorum and a write quorum may be disjoint",
                    total - writes + 1};
