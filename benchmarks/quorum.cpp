@@ -4,14 +4,17 @@
 // of as many voters in each half, here over the same rows.
 #include <benchmark/benchmark.h>
 
+#include <algorithm>
 #include <array>
 #include <cstddef>
 #include <cstdint>
 #include <random>
+#include <string>
 #include <vector>
 
 #include "benchmarks/quorum_rows.hpp"
 #include "synod/quorum.hpp"
+#include "synod/quorum/value_tally.hpp"
 
 namespace {
 
@@ -87,6 +90,49 @@ void majority_tally(benchmark::State& state, std::size_t voters) {
   tally_votes(state, majority{at_run_time(voters)});
 }
 
+template <class Key>
+struct validator {
+  Key key;
+  std::uint64_t stake;
+};
+std::uint64_t number_key(std::uint64_t number) { return number; }
+std::string text_key(std::uint64_t number) {
+  return "validator-" + std::to_string(number | std::uint64_t{1} << 60U);
+}
+
+// Everybody votes, in random order, for two values or each for its own. Making the tally for each
+// ballot is included. `per_vote` is the time of one vote.
+template <auto KeyOf, bool AllDiffer>
+void value_votes(benchmark::State& state) {
+  using voter = validator<decltype(KeyOf(0))>;
+  auto const size = static_cast<std::size_t>(state.range(0));
+  std::mt19937_64 random{size};
+  std::vector<voter> list(size);
+  for (voter& one : list) one = {KeyOf(random() >> 4U), random() % 1000};
+  auto const voters =
+      synod::electorate<voter, &voter::key, &voter::stake>::make(list, synod::more_than(2, 3))
+          .value();
+  // Equally many different votes at every size, so that the branch predictor learns none.
+  std::vector<std::vector<voter>> ballots(10'000 / size);
+  for (auto& inbox : ballots) {
+    std::shuffle(list.begin(), list.end(), random);
+    for (voter const& one : list)
+      inbox.push_back({one.key, AllDiffer ? random() : random() % 8 / 7});
+  }
+  for (auto _ : state) {
+    for (auto const& inbox : ballots) {
+      auto round = synod::tally_of<std::uint64_t>(voters);
+      for (auto const& [key, value] : inbox) {
+        benchmark::DoNotOptimize(round.vote(key, value));
+        benchmark::DoNotOptimize(round.now());
+      }
+    }
+  }
+  state.counters["per_vote"] = {
+      static_cast<double>(ballots.size() * size),
+      benchmark::Counter::kIsIterationInvariantRate | benchmark::Counter::kInvert};
+}
+
 }  // namespace
 
 BENCHMARK_CAPTURE(single, 3, 3)->Name("commit_index/synod/voters:3");
@@ -106,3 +152,18 @@ BENCHMARK_CAPTURE(joint, 5, 5)->Name("commit_index_joint/synod/voters:5");
 BENCHMARK_CAPTURE(joint, 7, 7)->Name("commit_index_joint/synod/voters:7");
 BENCHMARK_CAPTURE(majority_tally, 5, 5)->Name("tally/synod/voters:5");
 BENCHMARK_CAPTURE(majority_tally, 64, 64)->Name("tally/synod/voters:64");
+BENCHMARK(value_votes<number_key, false>)
+    ->Name("value_tally/number_keys")
+    ->ArgName("voters")
+    ->Arg(50)
+    ->Arg(10'000);
+BENCHMARK(value_votes<text_key, false>)
+    ->Name("value_tally/text_keys")
+    ->ArgName("voters")
+    ->Arg(50)
+    ->Arg(10'000);
+BENCHMARK(value_votes<number_key, true>)
+    ->Name("value_tally/distinct_values")
+    ->ArgName("voters")
+    ->Arg(50)
+    ->Arg(10'000);

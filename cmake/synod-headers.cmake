@@ -208,6 +208,8 @@ set(SYNOD_HEADERS
   synod/quorum/commit_index.hpp
   synod/quorum/common_slots.hpp
   synod/quorum/description.hpp
+  synod/quorum/detail/ballot_box.hpp
+  synod/quorum/detail/counting_rule.hpp
   synod/quorum/detail/expression_builder.hpp
   synod/quorum/detail/expression_parser.hpp
   synod/quorum/detail/linear_program.hpp
@@ -216,6 +218,11 @@ set(SYNOD_HEADERS
   synod/quorum/detail/selection.hpp
   synod/quorum/detail/tree_fold.hpp
   synod/quorum/detail/tree_proof.hpp
+  synod/quorum/detail/unique_list.hpp
+  synod/quorum/detail/voter_keys.hpp
+  synod/quorum/detail/voter_name.hpp
+  synod/quorum/detail/weight_threshold.hpp
+  synod/quorum/electorate.hpp
   synod/quorum/expression.hpp
   synod/quorum/fast.hpp
   synod/quorum/fixed_text.hpp
@@ -245,6 +252,7 @@ set(SYNOD_HEADERS
   synod/quorum/truth_table.hpp
   synod/quorum/two_quorums.hpp
   synod/quorum/typed_tally.hpp
+  synod/quorum/value_tally.hpp
   synod/quorum/voter_set.hpp
   synod/quorum/weighted.hpp
   synod/quorum/witness.hpp

@@ -20,6 +20,7 @@ foreach(example IN LISTS examples)
   synod_example(synod-example-${name} ${example})
 endforeach()
 
+set_target_properties(synod-example-dynamo_read synod-example-stake_vote PROPERTIES SYNOD_OWN_CODE ON)
 synod_program_alias(synod-example-embedded synod-example-counter)
 
 # All that follows takes long to compile, and is left to ./dev test --all.

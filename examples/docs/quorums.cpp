@@ -20,8 +20,10 @@
 #include "synod/quorum/plurality.hpp"
 #include "synod/quorum/quorum_expression.hpp"
 #include "synod/quorum/typed_tally.hpp"
+#include "synod/quorum/value_tally.hpp"
 #include "synod/quorum/weighted.hpp"
 #include "synod/quorum/witness.hpp"
+#include "synod/ring.hpp"
 
 // begin system
 // The chair must agree, and one of the two others.
@@ -179,6 +181,17 @@ int main() {
   if (ballot.vote("pune", true).value() != synod::verdict::won) return 1;
   ballot.reset();
   // end typed
+
+  // begin values
+  auto const ring = synod::hash_ring::make({{"a"}, {"b"}, {"c"}}).value();
+  auto read = synod::tally_of<std::string>(ring.replicas("user:42", 3), synod::at_least(2)).value();
+  read.vote("a", "v2");  // counted, duplicate, conflicting or not_a_member
+  read.vote("b", "v1");
+  read.vote("c", "v2");
+  if (read.winner()) std::cout << "two replicas have " << *read.winner() << '\n';       // v2
+  for (auto const& stale : read.dissenters()) std::cout << "repair " << stale << '\n';  // b
+  // end values
+  if (read.winner() != "v2" || read.dissenters()[0] != "b") return 1;
 
   // begin print
   std::cout << votes << '\n';           // won: 3 yes, 0 no of 5

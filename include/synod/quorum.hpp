@@ -2,8 +2,9 @@
 // The main header of quorums: who must agree, whether they have, and how far.
 //
 // Headers of their own, because they cost the compiler more: quorum/membership.hpp (who belongs to
-// a group, and how that changes), quorum/quorum_expression.hpp (systems from text), and what
-// analyses systems or needs Boost.Hana.
+// a group, and how that changes), quorum/value_tally.hpp (votes for values, by any number of
+// voters), quorum/quorum_expression.hpp (systems from text), and what analyses systems or needs
+// Boost.Hana.
 #pragma once
 
 #include "synod/quorum/byzantine.hpp"

@@ -9,6 +9,7 @@
 #include "synod/quorum/flexible.hpp"
 #include "synod/quorum/grid.hpp"
 #include "synod/quorum/membership.hpp"
+#include "synod/quorum/value_tally.hpp"
 
 int main() {
   synod::tally votes{synod::majority(3)};
@@ -24,6 +25,10 @@ int main() {
   right = right && !synod::flexible::make(5, 2, 3) && !synod::fast_quorums::make(5, 3, 3);
   right = right && synod::grid::make(2, 2)->reads().is_quorum(synod::voter_set::of_mask(0b11));
   right = right && synod::plurality<>::of(2, {0, 1, 1})->now().candidate == 1;
+
+  auto read = synod::tally_of<int>(std::array{"a", "b", "c", "d"}, *synod::grid::make(2, 2));
+  for (char const* voter : {"a", "b", "c"}) read->vote(voter, 7);
+  right = right && read->winner() == 7 && !synod::tally_of(std::array{1, 1});
 
   std::array const founders{synod::node_id{1}, synod::node_id{2}, synod::node_id{3}};
   std::array const replacing{synod::membership_change{{3}, synod::role_change::removed},

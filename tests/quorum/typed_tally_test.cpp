@@ -64,7 +64,7 @@ TEST_CASE("a typed tally rejects wrong lists, and names the wider form") {
   CHECK(wide::make(many));
   CHECK(wide::make(synod::majority{3}, many).error().code == errc::bad_option);
   CHECK(wide::make(voters<std::string>(0)).error().code == errc::empty);
-  CHECK(wide::make(std::vector<std::string>(65'536)).error().code == errc::too_large);
+  CHECK(wide::make(voters<std::string>(65'536)));
   CHECK(wide::make(std::vector<std::string>{"b", "a", "c", "a", "b"}).error().place == 3);
 }
 

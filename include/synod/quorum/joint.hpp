@@ -82,9 +82,9 @@ struct joint_names {
 /// of the last. Quadratic. Errors: `duplicate` (twice in
 /// one list; place: the second, counted on from the end of `old` for `next`), `too_large` (more
 /// than `into` has room for; place: how many there are at most).
-template <class Name>
-constexpr result<joint_names> joint_order(std::span<Name const> old, std::span<Name const> next,
-                                          std::span<Name> into) noexcept {
+template <class Name, class Made = joint_names>  // so that only callers compile its `result`
+constexpr result<Made> joint_order(std::span<Name const> old, std::span<Name const> next,
+                                   std::span<Name> into) noexcept {
   auto const among = [](Name const& name, std::span<Name const> list) {
     for (Name const& one : list) {
       if (one == name) return true;

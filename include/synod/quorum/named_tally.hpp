@@ -8,10 +8,13 @@
 #include <cstdint>
 #include <span>
 #include <type_traits>
+#include <utility>
 
 #include "synod/base/detail/char_array.hpp"
 #include "synod/base/ids.hpp"
+#include "synod/base/named_error.hpp"
 #include "synod/base/result.hpp"
+#include "synod/quorum/detail/voter_name.hpp"
 #include "synod/quorum/tally.hpp"
 
 namespace synod::inline SYNOD_ABI {
@@ -44,15 +47,30 @@ concept converts_loosely =
     (char_array<Given> && std::is_constructible_v<Voter, char const*, std::size_t> &&
      std::is_convertible_v<char const*, Voter>);
 
+template <class Range>
+using listed_voter = std::remove_cvref_t<decltype(*std::begin(std::declval<Range&>()))>;
+
+/// A range whose elements convert to `Voter` without loss, such as the replicas of a ring.
+template <class Range, class Voter>
+concept lists_voters =
+    (names_voter<listed_voter<Range>, Voter> &&
+     (!std::is_arithmetic_v<Voter> || std::same_as<listed_voter<Range>, Voter>)) ||
+    (sized_text<listed_voter<Range>> && !std::is_trivially_destructible_v<Voter> &&
+     std::constructible_from<Voter, listed_voter<Range>>);
+
+/// Whether converting a number to `To` keeps its value.
+template <class To, class From>
+constexpr bool holds_exactly(From number) noexcept {
+  auto const converted = static_cast<To>(number);
+  return static_cast<From>(converted) == number && (converted > To{}) == (number > From{});
+}
+
 template <class Voter, class Given>
 constexpr result<verdict> vote_exactly(auto& votes, Given const& given, bool yes) {
   if constexpr (char_array<Given>) {
     return votes.vote(Voter(given, length_of_text(given)), yes);
   } else {
-    auto const voter = static_cast<Voter>(given);
-    if (static_cast<Given>(voter) == given && (voter > Voter{}) == (given > Given{})) {
-      return votes.vote(voter, yes);
-    }
+    if (holds_exactly<Voter>(given)) return votes.vote(static_cast<Voter>(given), yes);
     return error{errc::unknown, "typed_tally: the voter is not a member", 0};
   }
 }
@@ -88,6 +106,7 @@ class named_tally {
 
  public:
   using votes = tally<System, voter_set_for<Capacity>>;
+  using synod_error_type = named_error;
 
   constexpr named_tally() = default;
 
@@ -96,12 +115,7 @@ class named_tally {
   /// place: that member), `duplicate` (place: the second of two equal names).
   static constexpr result<named_tally> make(System const& system,
                                             std::span<Voter const> members) noexcept {
-    if (members.size() > Capacity) {
-      return error{errc::too_large,
-                   "named_tally: more members than the capacity; raise Capacity, or use "
-                   "typed_tally<Voter, std::dynamic_extent>",
-                   members.size()};
-    }
+    if (members.size() > Capacity) return too_many(members.size());
     if (members.size() != system.size()) {
       return error{errc::bad_option, "named_tally: the system has another number of members",
                    members.size()};
@@ -110,10 +124,11 @@ class named_tally {
     made.votes_ = votes{system};
     for (std::size_t i = 0; i < members.size(); ++i) {
       if (made.slot_of(members[i], i) != i) {
-        return error{errc::duplicate, "named_tally: a member is named twice", i};
+        return named_error{{errc::duplicate, "named_tally: a member is named twice", i},
+                           detail::voter_name(members[i])};
       }
       if (error const wrong = detail::check_slot(system, members[i], i); wrong.code != errc::ok) {
-        return wrong;
+        return named_error{wrong, detail::voter_name(members[i])};
       }
       made.names_[i] = members[i];
     }
@@ -138,6 +153,27 @@ class named_tally {
     requires std::same_as<System, majority>
   static constexpr result<named_tally> make(Given (&&members)[N]) noexcept {
     return make(majority{N}, static_cast<Given(&&)[N]>(members));
+  }
+
+  /// The same of any other range, such as `ring.replicas(key, 3)`.
+  template <detail::lists_voters<Voter> Range>
+    requires(!std::convertible_to<Range const&, std::span<Voter const>>)
+  static constexpr result<named_tally> make(System const& system, Range const& members) {
+    std::array<Voter, Capacity> voters{};
+    std::size_t count = 0;
+    for (auto const& member : members) {
+      if (count < Capacity) voters[count] = detail::as_voter<Voter>(member);
+      ++count;
+    }
+    if (count > Capacity) return too_many(count);
+    return make(system, std::span<Voter const>{voters.data(), count});
+  }
+  template <detail::lists_voters<Voter> Range>
+    requires(std::same_as<System, majority> &&
+             !std::convertible_to<Range const&, std::span<Voter const>>)
+  static constexpr result<named_tally> make(Range const& members) {
+    result<majority> const system = majority::make(std::size(members));
+    return system ? make(*system, members) : system.error();
   }
 
   /// Records the vote of the node with this name and judges. Errors: `unknown` (no member has it;
@@ -174,6 +210,12 @@ class named_tally {
   friend constexpr bool operator==(named_tally const&, named_tally const&) = default;
 
  private:
+  static constexpr error too_many(std::size_t members) noexcept {
+    return {errc::too_large,
+            "named_tally: more members than the capacity; raise Capacity, or use "
+            "typed_tally<Voter, std::dynamic_extent>",
+            members};
+  }
   // The slot of the name among the first `among`; `among` itself where it is a stranger's.
   constexpr std::size_t slot_of(Voter const& name, std::size_t among) const noexcept {
     std::size_t slot = 0;

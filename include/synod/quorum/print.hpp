@@ -61,8 +61,8 @@ Stream& operator<<(Stream& out, tally<System, Set> const& votes) {
   if (votes.now() == verdict::pending) out << ", not heard: " << votes.heard().complement(voters);
   return out;
 }
-template <text_stream Stream, class System, std::size_t Capacity>
-Stream& operator<<(Stream& out, named_tally<System, Capacity> const& votes) {
+template <text_stream Stream, class System, std::size_t Capacity, class Voter>
+Stream& operator<<(Stream& out, named_tally<System, Capacity, Voter> const& votes) {
   return out << votes.by_slot(), out;
 }
 

@@ -4,130 +4,77 @@
 
 #include "synod/base/detail/suspend_macros.inc"
 
-#include <algorithm>
 #include <concepts>
 #include <cstddef>
-#include <cstdint>
-#include <numeric>
 #include <span>
-#include <type_traits>
-#include <utility>
 #include <vector>
 
 #include "synod/base/abi.hpp"
 #include "synod/base/result.hpp"
 #include "synod/quorum/named_tally.hpp"
+#include "synod/quorum/value_tally.hpp"
 
 namespace synod::inline SYNOD_ABI {
 
 namespace detail {
 
-/// The interface of `named_tally`, on the heap. Voters with `<` are found in logarithmic time.
+/// A `yes_no_tally` with its own electorate, and the interface of `named_tally`.
 template <class Voter, class System>
-class dynamic_tally {
-  static_assert(counting_system<System> || weighing_system<System>,
-                "typed_tally: a run-time capacity needs a system that counts or weighs votes; give "
-                "a Capacity");
+class dynamic_tally : public yes_no_tally<electorate<Voter>> {
   static_assert(compares_by_value<Voter>,
                 "typed_tally: pointers to text are compared by address; use std::string_view");
+  using base = yes_no_tally<electorate<Voter>>;
 
  public:
-  static result<dynamic_tally> make(System const& system, std::span<Voter const> members) {
-    if (members.size() != system.size())
-      return error{errc::bad_option, "typed_tally: the system has another number of members",
-                   members.size()};
-    dynamic_tally made{system, members};
-    for (std::size_t slot = 0; slot < members.size(); ++slot) {
-      if (made.slot_of(members[slot]) != slot)
-        return error{errc::duplicate, "typed_tally: a member is named twice", slot};
-    }
-    return made;
+  /// `members` is a range or a braced list. Errors: those of `electorate::make`.
+  template <lists_voters<Voter> Range = std::span<Voter const>>
+  static result<dynamic_tally> make(System const& system, Range&& members) {
+    return of(electorate<Voter>::make(members, system));
   }
-  static result<dynamic_tally> make(std::span<Voter const> members)
+  template <lists_voters<Voter> Range = std::span<Voter const>>
     requires std::same_as<System, majority>
-  {
-    result<majority> const system = majority::make(members.size());
-    return system ? make(*system, members) : system.error();
+  static result<dynamic_tally> make(Range&& members) {
+    return of(electorate<Voter>::make(members));
   }
-
   template <names_voter<Voter> Given, std::size_t N>
   static result<dynamic_tally> make(System const& system, Given (&&members)[N]) {
-    std::vector<Voter> voters;
-    for (Given const& each : members) voters.push_back(as_voter<Voter>(each));
-    return make(system, voters);
+    return make(system, converted(members));
   }
   template <names_voter<Voter> Given, std::size_t N>
     requires std::same_as<System, majority>
   static result<dynamic_tally> make(Given (&&members)[N]) {
-    return make(majority{N}, std::move(members));
+    return make(converted(members));
   }
 
-  result<verdict> vote(Voter const& voter, bool yes) {
-    std::size_t const slot = slot_of(voter);
-    if (slot == voters_.size())
-      return error{errc::unknown, "typed_tally: the voter is not a member", 0};
-    if (!has_voted_[slot]) (yes ? yes_ : no_) += votes_of(slot);
-    has_voted_[slot] = true;
-    return now();
-  }
-  template <converts_loosely<Voter> Given, class Yes>
+  /// Records the vote and returns the verdict. Errors: `unknown` (not a member).
+  template <class Given = Voter, class Yes>
     requires(!misspelled_vote<Given, Yes, Voter>)
   result<verdict> vote(Given const& voter, Yes yes) {
-    return vote_exactly<Voter>(*this, voter, yes);
+    if (base::vote(voter, static_cast<bool>(yes)) == vote_status::not_a_member) {
+      return error{errc::unknown, "typed_tally: the voter is not a member", 0};
+    }
+    return this->now();
   }
   template <class Given = Voter, class Yes>
     requires misspelled_vote<Given, Yes, Voter>
   result<verdict> vote(Given const&, Yes) = delete;  // write vote(voter, true), or false
-  verdict now() const noexcept {
-    if (yes_ >= system_.votes_needed()) return verdict::won;
-    return total_ - no_ < system_.votes_needed() ? verdict::lost : verdict::pending;
-  }
+
   void for_each_pending(auto visit) const {
-    for (std::size_t slot = 0; slot < voters_.size(); ++slot) {
-      if (!has_voted_[slot]) visit(voters_[slot]);
-    }
-  }
-  void reset() noexcept {
-    std::fill(has_voted_.begin(), has_voted_.end(), false);
-    yes_ = no_ = 0;
+    for (Voter const& voter : this->pending()) visit(voter);
   }
 
  private:
-  static constexpr bool is_ordered = std::totally_ordered<Voter>;
+  explicit dynamic_tally(electorate<Voter> const& members) : base(members) {}
 
-  dynamic_tally(System const& system, std::span<Voter const> members)
-      : system_(system), voters_(members.begin(), members.end()), has_voted_(members.size()) {
-    for (std::size_t slot = 0; slot < members.size(); ++slot) total_ += votes_of(slot);
-    if constexpr (is_ordered) {
-      sorted_.resize(members.size());
-      std::iota(sorted_.begin(), sorted_.end(), std::size_t{0});
-      std::stable_sort(sorted_.begin(), sorted_.end(),
-                       [&](std::size_t a, std::size_t b) { return members[a] < members[b]; });
-    }
+  static std::vector<Voter> converted(auto const& members) {
+    std::vector<Voter> voters;
+    for (auto const& each : members) voters.push_back(as_voter<Voter>(each));
+    return voters;
   }
-  std::uint64_t votes_of([[maybe_unused]] std::size_t slot) const noexcept {
-    if constexpr (weighing_system<System>) return system_.votes_of(slot);
-    return 1;
+  static result<dynamic_tally> of(result<electorate<Voter>> const& members) {
+    if (!members) return members.error();
+    return dynamic_tally{members.value()};
   }
-  /// The first one; `voters_.size()` for a stranger.
-  std::size_t slot_of(Voter const& voter) const {
-    if constexpr (is_ordered) {
-      auto const found = std::partition_point(
-          sorted_.begin(), sorted_.end(), [&](std::size_t slot) { return voters_[slot] < voter; });
-      return found != sorted_.end() && voters_[*found] == voter ? *found : voters_.size();
-    } else {
-      return static_cast<std::size_t>(std::find(voters_.begin(), voters_.end(), voter) -
-                                      voters_.begin());
-    }
-  }
-
-  System system_;
-  std::vector<Voter> voters_;
-  std::vector<std::size_t> sorted_;  // slots, by voter
-  std::vector<bool> has_voted_;
-  std::uint64_t total_ = 0;
-  std::uint64_t yes_ = 0;
-  std::uint64_t no_ = 0;
 };
 
 template <class Voter, std::size_t Capacity, class System>
@@ -145,8 +92,8 @@ struct tally_for<Voter, std::dynamic_extent, System> {
 }  // namespace detail
 
 /// A `named_tally` of any copyable `Voter` with `==`: `make`, `vote`, `now`, `for_each_pending` and
-/// `reset`. With the capacity `std::dynamic_extent` it allocates, and takes as many voters as
-/// `System` does.
+/// `reset`. With the capacity `std::dynamic_extent` it allocates, takes any number of voters, and
+/// also has the members of a `yes_no_tally`.
 template <std::equality_comparable Voter, std::size_t Capacity = voter_set::max_slots,
           class System = majority>
 using typed_tally = typename detail::tally_for<Voter, Capacity, System>::type;
