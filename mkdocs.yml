@@ -150,10 +150,10 @@ extra:
   reference:
     errors.md: [result, error, errc, call_status, service_error, failure_kind, contract_violation, set_contract_handler]
     rings.md: [hash_ring, basic_hash_ring, numbered_hash_ring, plan, ring_share, spread, typed_ring, hash_members]
-    placements.md: [placement, rendezvous, jump, jump_back, anchor, maglev, thinned_ring, token_ring, movement, totals, bounded_loads, load_factor, load_place]
+    placements.md: [placement, rendezvous, jump, jump_back, anchor, maglev, thinned_ring, token_ring, movement, totals, bounded_loads, shared_loads, load_factor, load_place]
     ring-layouts.md: [ketama_ring, twemproxy_ring, nginx_ring, envoy_ring, envoy_maglev, static_ring]
     load-balancing.md: [load_balancer, hash_balancer, balancer, balancing_policy, call_permit, least_request, peak_ewma, aperture]
-    quorums.md: [quorum_system, majority, tally, typed_tally, plurality, commit_index, membership, find_load, quorum_node, choose, quorum_expression, must_intersect, intersects]
+    quorums.md: [quorum_system, majority, tally, typed_tally, electorate, value_tally, tally_of, plurality, commit_index, membership, find_load, quorum_node, choose, quorum_expression, must_intersect, intersects]
     resilience.md: [resilient, circuit_breaker, retry_policy, retry_budget, hedging_policy, call_permit, adapters::async_call]
     byte-machines.md: [state_machine, machine::sessions, machine::session_client, machine::kv, machine::counter]
     tls.md: [tls, service_options, client_options]
@@ -185,7 +185,7 @@ extra:
     simulation.md: [simulate, simulated, check_linearizability, kv_model, register_model, explain]
     testing.md: [sim, sim_setup, sim_report, replica_model, quiet_model]
     contract.md: [protocol, log_protocol, sealed, durable, log_store, memory_log]
-    custom-policies.md: [check_storage, storage_report, storage_check_options, log_table]
+    custom-policies.md: [check_storage, storage_report, storage_check_options, log_table, indexed_log]
     without-a-log.md: [caspaxos::replicated_register, caspaxos::core, record_store, reply, election::node, election::ballot_leader, leadership, adapters::file_record, paxos::acceptor, paxos::proposer, paxos::learner, paxos::single_decree]
     consensus-implementation.md: [raft::core, raft::with, raft::options]
 

@@ -88,7 +88,7 @@ struct node {
   void request(std::string const& line) {
     std::string verb;
     std::string value;
-    std::istringstream{line} >> verb >> key >> value;
+    std::getline(std::istringstream{line} >> verb >> key >> std::ws, value);
     is_busy = true;
     if (verb == "get") return host.step(synod::read_index{}, {}, now(), *this);
     pb::State command;

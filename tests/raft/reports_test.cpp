@@ -117,6 +117,12 @@ struct on_raft : raft::with<option::storage<memory_log>> {};
 struct on_paxos : paxos::with<option::storage<memory_log>> {};
 struct on_zab : zab::with<option::storage<memory_log>> {};
 
+auto one_change(membership_change change) {
+  decltype(change_members::changes) all;
+  all.push_back(change);
+  return all;
+}
+
 using enum role_change;
 using lines = std::vector<std::string>;
 
@@ -141,6 +147,21 @@ TEMPLATE_TEST_CASE("core_host holds any number of reads with any tickets", "", o
   CHECK(g.heard[2].problem.starts_with("77, raft: the leader has"));
 }
 
+TEMPLATE_TEST_CASE("clients that keep reading do not prevent an election",
+                   "[reads_postpone_elections]", on_raft, on_paxos, on_zab) {
+  reporting_group<TestType> g{3};
+  g.hosts.erase(1);
+  for (int i = 0; i < 200; ++i, g.now = g.now + milliseconds(50)) {
+    for (std::uint64_t const id : {2U, 3U}) {
+      g.step(id, read_index{});
+      g.step(id, timer_expired{});
+    }
+    g.deliver();
+  }
+  CHECK_FALSE(g.heard[2].reads.empty());
+  CHECK_FALSE(g.heard[2].leaders.at(0).leader);
+}
+
 TEMPLATE_TEST_CASE("a voter is demoted, and every step is reported", "", on_raft, on_paxos,
                    on_zab) {
   reporting_group<TestType> g{3};
@@ -160,7 +181,7 @@ TEMPLATE_TEST_CASE("a voter is demoted, and every step is reported", "", on_raft
   }
   SECTION("in exchange for a new voter, which may be withdrawn") {
     CHECK(g.change({{{4}, voter}, {{3}, learner}}).empty());
-    CHECK(g.members() == "voters 1 2 3, learners 3, joining 4");
+    CHECK(g.members() == "voters 1 2 3, joining 4, to be demoted 3");
     bool const arrives = GENERATE(false, true);
     if (arrives) g.start(4);
     CHECK(g.change({{{4}, arrives ? updated : removed}}).empty());
@@ -172,8 +193,17 @@ TEMPLATE_TEST_CASE("withdrawing one change cancels no other", "", on_raft, on_pa
   reporting_group<TestType> g{5};
   role_change const role = GENERATE(removed, learner);
   REQUIRE(g.change({{{9}, voter}, {{4}, removed}}).empty());
-  CHECK(g.change({{{4}, removed}}).empty());  // it changes nothing
-  CHECK(g.change({{{5}, role}}).starts_with("full, raft: another change waits for its new voters"));
+  for (auto const& other : {std::vector<membership_change>{{{5}, role}},
+                            {{{4}, role}},
+                            {{{8}, voter}},
+                            {{{8}, voter}, {{5}, role}}})
+    CHECK(g.change(other).starts_with("full, raft: another change waits for its new voters"));
+  CHECK(g.step(1, change_members{{}, one_change({{5}, role}), leave_joint::explicitly})
+            .starts_with("full"));
+  CHECK(g.change({{{9}, voter}, {{4}, removed}}).empty());  // a retry
+  CHECK(g.change({{{7}, learner}}).empty());
+  CHECK(g.change({{{7}, removed}}).empty());
+  CHECK(g.members() == "voters 1 2 3 4 5, joining 9, leaving 4");
   CHECK(g.change({{{9}, removed}, {{5}, role}}).empty());
   CHECK(g.members() == (role == removed ? "voters 1 2 3 4" : "voters 1 2 3 4, learners 5"));
 }

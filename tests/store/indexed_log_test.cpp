@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "examples/bare_core/host.hpp"
+#include "synod/replica.hpp"
 #include "synod/replica/core_host.hpp"
 #include "synod/store/check_storage.hpp"
 #include "tests/compatibility/fixtures/indexed_log_1.hpp"
@@ -52,6 +53,22 @@ class transaction {
 };
 using store = indexed_log<transaction>;
 static_assert(snapshot_store<store> && fallible_store<store>);
+
+struct on_store : raft::with<option::storage<store>> {};
+struct no_peers {
+  void send(node_id /*to*/, raft::message const& /*message*/, payload /*data*/) noexcept {}
+};
+struct idle_machine {
+  std::size_t apply(log_index /*at*/, std::span<std::byte const> /*command*/,
+                    std::span<std::byte> /*out*/) noexcept {
+    return 0;
+  }
+  std::uint64_t fingerprint() const noexcept { return 0; }
+  bool operator==(idle_machine const&) const = default;
+};
+struct deaf_handler {
+  void on_answer(ticket /*id*/, answer const& /*what*/) noexcept {}
+};
 
 std::vector<std::byte> state_frame() {
   std::vector<std::byte> frame(frame_overhead + 3, std::byte{'s'});
@@ -138,6 +155,25 @@ TEST_CASE("the tutorial's storage serves check_storage and core_host too") {
   host.step(timer_expired{}, {}, {}, deaf{});
   host.complete_writes({}, deaf{});
   CHECK(host.core().commit() == log_index{2});
+}
+
+TEST_CASE("a replica stops with the store's error when it cannot read a committed entry") {
+  test_disk disk;
+  store log{disk};
+  membership alone;
+  alone.add_voter({1});
+  REQUIRE(log.bootstrap(alone));
+  deaf_handler handler;
+  auto node = replica<raft::core<on_store>, no_peers, idle_machine, deaf_handler>::start(
+                  {.self = {1}}, log, {}, {}, handler, {})
+                  .value();
+  for (int i = 0; i < 4; ++i) node.poll({});
+  std::vector<std::byte> const entry(framed_bytes(0));
+  node.propose({entry, 1}, {});
+  REQUIRE(log.run_at({3}));
+  disk.calls_left = 2;  // the header and the sync
+  node.poll({});
+  CHECK(std::string{node.stopped().what} == "indexed_log: get failed");
 }
 
 TEST_CASE("indexed_log reads and writes format 1") {

@@ -31,10 +31,12 @@ Stream& operator<<(Stream& out, basic_membership<Capacity> const& group) {
     list("voters", [](auto const& one) { return one.incoming; });
   }
   list(", witnesses", [](auto const& one) { return one.witness; });
-  list(", learners",
-       [](auto const& one) { return (one.learner && !one.joining) || one.learner_next; });
+  list(", learners", [](auto const& one) {
+    return (one.learner && !one.joining) || (one.learner_next && !one.retiring);
+  });
   list(", joining", [](auto const& one) { return one.joining; });
   list(", leaving", [](auto const& one) { return one.retiring && !one.learner_next; });
+  list(", to be demoted", [](auto const& one) { return one.retiring && one.learner_next; });
   return out;
 }
 

@@ -47,19 +47,28 @@ inline rejection const* rejection_of(raft::state<System, N> const& s,
   return has_room ? nullptr : &rejections::too_much_uncommitted;
 }
 
-/// Whether `asked` would make a voter leave or become a learner only once the new voters of another
-/// change have caught up. Withdrawing those would then withdraw this change too.
+/// Whether `asked` would be merged with another change whose new voters are still catching up, and
+/// one of the two takes a vote away. A configuration does not record who leaves for whom, so
+/// withdrawing either would affect the other. Naming such a new voter again extends its change.
 template <std::size_t N>
 bool depends_on_another_change(basic_membership<N> const& now, basic_membership<N> const& next,
                                basic_change_members<N> const& asked) noexcept {
-  for (membership_change const one : asked.changes) {
-    group_member const* const member = next.find(one.node);
-    if (member != nullptr && member->joining && one.role == role_change::voter) return false;
-  }
+  bool is_other_waiting = false;
+  bool does_other_take_votes = false;
   for (group_member const& one : next.members) {
-    if (one.retiring && *now.find(one.node) != one) return true;
+    group_member const* const before = now.find(one.node);
+    is_other_waiting |= one.joining && before != nullptr && before->joining;
+    does_other_take_votes |= one.retiring && before->retiring;
   }
-  return false;
+  bool conflicts = false;
+  for (membership_change const one : asked.changes) {
+    group_member const* const after = next.find(one.node);
+    if (after == nullptr || one.role == role_change::updated) continue;
+    group_member const* const before = now.find(one.node);
+    if (after->joining && before != nullptr && before->joining) return false;
+    conflicts |= after->retiring || (after->joining && does_other_take_votes);
+  }
+  return is_other_waiting && conflicts;
 }
 
 /// Empty if the change is accepted. `next` is its `first_configuration`.
@@ -78,11 +87,13 @@ std::optional<rejection> rejection_of(raft::state<System, N> const& s,
               "raft: the last configuration, or this leader's first entry, is not committed yet");
   if (!next && s.in_force.who.is_joint())
     return no(refusal::full, "raft: another change is in its joint configuration");
-  if (!next) return rejection{refusal::impossible, next.error()};
-  if (depends_on_another_change(s.in_force.who, *next, asked))
+  bool const must_be_alone = asked.leave == leave_joint::explicitly && !asked.changes.empty();
+  if (next ? depends_on_another_change(s.in_force.who, *next, asked)
+           : must_be_alone && s.in_force.who.awaits_anybody())
     return no(refusal::full,
               "raft: another change waits for its new voters; wait, withdraw them, or name them as "
               "voters in this change");
+  if (!next) return rejection{refusal::impossible, next.error()};
   bool const is_safe = raft::all_steps_are_safe<System>(*next, elections_meet);
   if (SYNOD_MUTANT(changes_to_unsafe_quorums, !is_safe, false))
     return no(refusal::impossible, "raft: no safe quorums are known for the new members");

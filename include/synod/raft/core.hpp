@@ -134,10 +134,10 @@ class core {
   SYNOD_NOINLINE void step(timer_expired, instant now, Host& host) noexcept {
     if (!is_running()) return;
     step_context<Config, Host> node{s_, host, now};
+    [[maybe_unused]] auto const report = detail::report_changes(s_, host);
     // An election that is due stays so, because a step must write before it answers requests.
     if (waits_for_read_index()) return retry_follower_reads(node);
     if (now < *s_.deadline) return;
-    [[maybe_unused]] auto const report = detail::report_changes(s_, host);
     if (s_.role == role::leader) {
       send_heartbeats(node);
     } else if (may_campaign(node)) {

@@ -44,6 +44,9 @@ inline void start_follower_read(auto& node) noexcept {
 /// Called by the timer while reads wait. Repeats the request, or gives up.
 SYNOD_NOINLINE void retry_follower_reads(auto& node) noexcept {
   auto& s = node.state;
+  // Otherwise new reads could arrive before each timer event, and put the election off for ever.
+  if (node.now >= *s.deadline && SYNOD_MUTANT(reads_postpone_elections, true, false))
+    s.leader.reset();
   if (!s.leader || node.now >= *s.deadline)
     return node.fail_reads(detail::rejections::lost_leader, {});
   if (node.now >= s.reads_expire_at())
