@@ -300,14 +300,14 @@ set(SYNOD_HEADERS
   synod/consensus/run_list.hpp
   synod/consensus/sealed.hpp
   # raft
-  synod/raft/admission.hpp
+  synod/raft/detail/admission.hpp
   synod/raft/append.hpp
   synod/raft/check_messages.hpp
   synod/raft/core.hpp
   synod/raft/description.hpp
   synod/raft/detail/host_checks.hpp
   synod/raft/failover.hpp
-  synod/raft/follower_read.hpp
+  synod/raft/detail/follower_read.hpp
   synod/raft/hard_state.hpp
   synod/raft/heartbeat.hpp
   synod/raft/invariants.hpp
@@ -321,7 +321,7 @@ set(SYNOD_HEADERS
   synod/raft/read_index.hpp
   synod/raft/recovery.hpp
   synod/raft/removal.hpp
-  synod/raft/reports.hpp
+  synod/raft/detail/reports.hpp
   synod/raft/role.hpp
   synod/raft/snapshot.hpp
   synod/raft/state.hpp

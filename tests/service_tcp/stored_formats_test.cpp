@@ -78,6 +78,7 @@ TEST_CASE("on a log without a schema, commands wait until every member has start
   }
   auto const announcement = synod::test::without_schemas(typed::announcement({1}, {{1}, {2}, {3}}));
   std::string const reason = "commands wait for node 3";
+  std::string const clients = "127.0.0.1:" + std::to_string(synod::test::free_port());
   std::atomic<int> reports = 0;
   auto const count_reports = [&](std::string_view line) {
     if (line.find(reason) != std::string_view::npos) ++reports;
@@ -98,6 +99,7 @@ TEST_CASE("on a log without a schema, commands wait until every member has start
     nodes.emplace_back(synod::service_options{.id = id,
                                               .peers = peers,
                                               .data = data,
+                                              .clients = id == 1 ? clients : "",
                                               .call_timeout = synod::test::hang_guard(),
                                               .events = count_reports});
   };
@@ -107,7 +109,7 @@ TEST_CASE("on a log without a schema, commands wait until every member has start
   CHECK(nodes.front().within(synod::milliseconds(500)).call(delivery{"bolt", 1, {}}).status() ==
         synod::call_status::timed_out);
   CHECK(synod::test::eventually([&] { return reports == 2; }));
-  synod::admin first{{.servers = peers.substr(2, peers.find(',') - 2), .events = {}}};
+  synod::admin first{{.servers = clients, .events = {}}};
   auto const status = first.status().value();
   CHECK(status.problem.starts_with(reason));
   CHECK_FALSE(status.is_stale);

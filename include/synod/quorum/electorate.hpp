@@ -272,7 +272,11 @@ class electorate {
     } else if constexpr (std::same_as<Given, Voter> && !std::same_as<Voter, projected_key>) {
       return detail::find_voter_key(state_->keys, std::invoke(Key, given));
     } else {
-      return detail::find_voter_key(state_->keys, given);
+      constexpr bool is_key =
+          !std::is_void_v<decltype(detail::find_voter_key(state_->keys, given))>;
+      static_assert(is_key, "electorate: identify a voter by its key, or pass the voter itself");
+      if constexpr (is_key) return detail::find_voter_key(state_->keys, given);
+      return absent;
     }
   }
 

@@ -94,7 +94,8 @@ class tally_base {
 template <class Value, class Electorate>
 class value_tally : public detail::tally_base<Electorate> {
   static_assert(std::equality_comparable<Value>, "value_tally: a value needs ==");
-  static_assert(detail::compares_by_value<Value>,
+  static constexpr bool is_no_text_pointer = detail::compares_by_value<Value>;
+  static_assert(is_no_text_pointer,
                 "value_tally: pointers to text are compared by address; use std::string");
   using base = detail::tally_base<Electorate>;
   using box_type = detail::ballot_box;

@@ -6,11 +6,12 @@
 // events. The data types are defined in with.hpp (`Config`), options.hpp, hard_state.hpp,
 // message.hpp, quorums.hpp, state.hpp, step_context.hpp and consensus/progress.hpp; the rules, to
 // be read in this order, in failover.hpp, role.hpp, lease.hpp, removal.hpp, snapshot.hpp,
-// append.hpp, vote.hpp, read_index.hpp, follower_read.hpp, transfer.hpp, members.hpp (after
-// quorum/membership.hpp), heartbeat.hpp and admission.hpp. Startup is in recovery.hpp; reports.hpp,
-// invariants.hpp, print.hpp and description.hpp only inspect a state or a message. An event's
-// effects are emitted in the order of docs/contract.md: a write, answers to requests, messages,
-// decisions (a new commit index), reports. Words are explained in docs/glossary.md.
+// append.hpp, vote.hpp, read_index.hpp, detail/follower_read.hpp, transfer.hpp, members.hpp (after
+// quorum/membership.hpp), heartbeat.hpp and detail/admission.hpp. Startup is in recovery.hpp;
+// detail/reports.hpp, invariants.hpp, print.hpp and description.hpp only inspect a state or a
+// message. An event's effects are emitted in the order of docs/contract.md: a write, answers to
+// requests, messages, decisions (a new commit index), reports. Words are explained in
+// docs/glossary.md.
 //
 // `SYNOD_MUTANT(name, a, b)` is `a`; `b` is a known wrong rule, which the tests must notice. A name
 // such as R01, Z04 or OM03 is only the label by which tests/CMakeLists.txt picks it.
@@ -41,10 +42,11 @@
 #include "synod/consensus/log_protocol.hpp"
 #include "synod/consensus/protocol.hpp"
 #include "synod/quorum/system.hpp"
-#include "synod/raft/admission.hpp"
 #include "synod/raft/append.hpp"
+#include "synod/raft/detail/admission.hpp"
+#include "synod/raft/detail/follower_read.hpp"
 #include "synod/raft/detail/host_checks.hpp"
-#include "synod/raft/follower_read.hpp"
+#include "synod/raft/detail/reports.hpp"
 #include "synod/raft/hard_state.hpp"
 #include "synod/raft/heartbeat.hpp"
 #include "synod/raft/invariants.hpp"
@@ -55,7 +57,6 @@
 #include "synod/raft/read_index.hpp"
 #include "synod/raft/recovery.hpp"
 #include "synod/raft/removal.hpp"
-#include "synod/raft/reports.hpp"
 #include "synod/raft/role.hpp"
 #include "synod/raft/snapshot.hpp"
 #include "synod/raft/state.hpp"

@@ -2,7 +2,7 @@
 // ReadIndex on a leader: linearizable reads without a log entry (Raft dissertation, section 6.4).
 // A read waits until a quorum has answered a `confirm` request that was sent after the read
 // arrived. This proves that no newer leader had been elected by then, so this leader had every
-// committed entry. The reads of followers (follower_read.hpp) wait for the same requests.
+// committed entry. The reads of followers (detail/follower_read.hpp) wait for the same requests.
 #pragma once
 
 #include <cstddef>

@@ -37,9 +37,9 @@ template <class Key>
 using voter_key_list = unique_list<Key, std::totally_ordered<Key>>;
 
 /// The index of the key that `given` denotes, or `absent`. Text is not copied, and a number that
-/// the key's type cannot hold is absent rather than truncated.
+/// the key's type cannot hold is absent rather than truncated. Returns void for an unrelated type.
 template <class Key, class Given>
-std::uint32_t find_voter_key(voter_key_list<Key> const& keys, Given const& given) {
+auto find_voter_key(voter_key_list<Key> const& keys, Given const& given) {
   if constexpr (std::same_as<Given, Key>) {
     return keys.find(given);
   } else if constexpr (std::same_as<Key, std::string_view> && text_key<Given>) {
@@ -54,11 +54,8 @@ std::uint32_t find_voter_key(voter_key_list<Key> const& keys, Given const& given
     return holds_exactly<std::uint64_t>(given) ? keys.find(as_voter<Key>(given)) : keys.absent;
   } else if constexpr (converts_loosely<Given, Key>) {
     return keys.find(Key(given, length_of_text(given)));
-  } else {
-    constexpr bool converts = std::convertible_to<Given const&, Key>;
-    static_assert(converts, "electorate: identify a voter by its key, or pass the voter itself");
-    if constexpr (converts) return keys.find(static_cast<Key>(given));
-    return keys.absent;
+  } else if constexpr (std::convertible_to<Given const&, Key>) {
+    return keys.find(static_cast<Key>(given));
   }
 }
 

@@ -170,7 +170,7 @@ class replica_group {
     turn_.run(node_, state(), calls_, at);
     node_.end_turn();
     node_.is_running() ? admission_.serve() : calls_.set_gate(nullptr);
-    if (!has_reported_obstacle_ && awaits_schema()) report_schema_obstacle();
+    if (awaits_schema()) report_awaited_member();
     if (!node_.is_running() && !std::exchange(has_failed_, true)) {
       observer_.on_failure(node_.in_words(node_->stopped()), node_.stop_kind());
     }
@@ -201,7 +201,7 @@ class replica_group {
     if (why.empty()) why = node_.unready();
     if (!why.empty() || !is_versioned) return why;
     if (!turn_.is_announced()) return "announcing its version";
-    return schema_obstacle();
+    return wait_text(awaited_member());
   }
   client_calls known_calls() const {
     if constexpr (is_versioned) return calls_in(state().inner().known_versions());
@@ -304,26 +304,29 @@ class replica_group {
   bool awaits_schema() const noexcept {
     return node_.is_running() && node_.awaits_schema() && turn_.is_announced();
   }
-  /// Why this node holds commands; empty if it does not.
-  std::string schema_obstacle() const {
+  /// The first member that commands wait for; 0 if there is none.
+  node_id awaited_member() const noexcept {
     if constexpr (is_versioned) {
       if (!awaits_schema()) return {};
       for (peer_location const& member : node_.nodes()) {
         bool has_announced = member.node == self();
         for (auto const& each : state().inner().agreed().heard)
           has_announced |= each.node == member.node && synod::detail::schema_of(each.known);
-        if (has_announced) continue;
-        return "commands wait for node " + std::to_string(member.node.value) +
-               ", because the stored format changes once all nodes have started; start or remove "
-               "that node";
+        if (!has_announced) return member.node;
       }
     }
     return {};
   }
-  void report_schema_obstacle() {
-    std::string const why = schema_obstacle();
-    has_reported_obstacle_ = !why.empty();
-    if (has_reported_obstacle_) inform(why);
+  static std::string wait_text(node_id awaited) {
+    if (awaited == node_id{}) return {};
+    return "commands wait for node " + std::to_string(awaited.value) +
+           ", because the stored format changes once all nodes have started; start or remove that "
+           "node";
+  }
+  void report_awaited_member() {
+    node_id const awaited = awaited_member();
+    if (awaited != node_id{} && std::exchange(reported_as_awaited_, awaited) != awaited)
+      inform(wait_text(awaited));
   }
   /// A newcomer that has this program could not execute them. Only at the first start after a call
   /// was retired: followers that are behind get a snapshot then.
@@ -347,7 +350,7 @@ class replica_group {
                                                                  calls_, options_.max_sessions};
   group_turn turn_{self(), seconds(1)};
   bool has_failed_ = false;
-  bool has_reported_obstacle_ = false;
+  node_id reported_as_awaited_;
 };
 
 }  // namespace synod::inline SYNOD_ABI::adapters::detail
