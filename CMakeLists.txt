@@ -1,4 +1,4 @@
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 4.4)
 
 # include/synod/version.hpp is the one place where the version is written.
 file(STRINGS include/synod/version.hpp version_lines REGEX "#define SYNOD_VERSION_(MAJOR|MINOR|PATCH) ")

@@ -1,6 +1,6 @@
 # A project of its own that uses an installed synod: built by Conan's test and, by
 # tests/consumers/run, against a plain CMake install.
-cmake_minimum_required(VERSION 3.15)
+cmake_minimum_required(VERSION 4.4)
 project(synod_consumer LANGUAGES CXX)
 
 option(CONSUMER_USES_ALGORITHMS "Use only the component `algorithms`" OFF)

@@ -1,5 +1,5 @@
 # Prints `-- found TARGET` for each library that the build would find. Read by dependencies.sh.
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 4.4)
 project(synod_probe LANGUAGES CXX)
 
 set(SYNOD_FIND_COMPONENTS ranges rocksdb asio tls redis zookeeper consul)

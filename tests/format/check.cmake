@@ -1,6 +1,6 @@
 # Compiles and runs format.cpp with the first compiler here whose standard library has <format>:
 # COMPILER, or clang++-19 with libc++. Called by ctest with COMPILER, INCLUDES, OUT.
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 4.4)
 
 list(TRANSFORM INCLUDES PREPEND -I)
 set(has_format "#include <version>\n#ifndef __cpp_lib_format\n#error none\n#endif\n#include <format>\n")

@@ -1,6 +1,6 @@
 # The ring, the bank and the lock programs as a user's project. tests/consumers/run copies it out of the checkout,
 # together with their sources.
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 4.4)
 project(synod_examples LANGUAGES CXX)
 
 option(USES_COMPILED "Also build programs with the compiled library" OFF)

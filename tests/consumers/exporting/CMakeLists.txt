@@ -1,5 +1,5 @@
 # A project that contains synod, installs it, and exports a target that may link the compiled library.
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 4.4)
 project(synod_exporter LANGUAGES CXX)
 
 set(SYNOD_INSTALL ON)

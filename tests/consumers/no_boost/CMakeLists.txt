@@ -1,5 +1,5 @@
 # A project that uses only synod::algorithms. no_boost.sh copies it and its sources out of the checkout.
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 4.4)
 project(no_boost LANGUAGES CXX)
 
 if(SYNOD_URL)

@@ -1,6 +1,6 @@
 # A project that has synod's source, by add_subdirectory or by FetchContent, and strict warnings of
 # its own: synod arrives by -I there, so its headers meet those warnings.
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 4.4)
 project(synod_consumer LANGUAGES CXX)
 
 option(CONSUMER_FETCHES "FetchContent instead of add_subdirectory" OFF)
