@@ -56,7 +56,7 @@ def read_functions(file: Path) -> dict[str, Function]:
             key, number, text = named.groups()
             if key.endswith("ob"):
                 continue
-            text = names.setdefault((key.endswith("fn"), number), text)
+            text = names.setdefault((key.endswith("fn"), number), text or "")  # callgrind omits some file names
             if key == "fl":
                 own = layer = layer_of(text)
             elif key in ("fi", "fe"):

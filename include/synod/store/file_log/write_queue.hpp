@@ -77,7 +77,7 @@ class write_queue {
 
   /// One that is still on its way gives way to it.
   void begin_outgoing(std::uint64_t id) {
-    give_up_outgoing();
+    if (outgoing_) drop(outgoing_->id);
     outgoing_.emplace().id = id;
   }
   std::uint64_t outgoing() const noexcept { return outgoing_ ? outgoing_->id : 0; }
