@@ -189,6 +189,22 @@ TEMPLATE_TEST_CASE("a voter is demoted, and every step is reported", "", on_raft
   }
 }
 
+TEMPLATE_TEST_CASE("a removal goes with the new voters of its own change", "", on_raft, on_paxos,
+                   on_zab) {
+  reporting_group<TestType> g{3};
+  SECTION("when the request that withdraws it adds another") {
+    REQUIRE(g.change({{{4}, voter}, {{1}, removed}}).empty());
+    CHECK(g.change({{{4}, removed}, {{5}, voter}, {{2}, removed}}).empty());
+    CHECK(g.members() == "voters 1 2 3, joining 5, leaving 2");
+  }
+  SECTION("when two additions wait") {
+    REQUIRE(g.change({{{4}, voter}}).empty());
+    REQUIRE(g.change({{{5}, voter}}).empty());
+    CHECK(g.change({{{5}, voter}, {{1}, GENERATE(removed, learner)}}).starts_with("full"));
+    CHECK(g.change({{{4}, voter}, {{5}, voter}, {{1}, removed}}).empty());
+  }
+}
+
 TEMPLATE_TEST_CASE("withdrawing one change cancels no other", "", on_raft, on_paxos, on_zab) {
   reporting_group<TestType> g{5};
   role_change const role = GENERATE(removed, learner);

@@ -181,7 +181,7 @@ struct basic_membership {
       if (changes[i].node == node_id{}) continue;
       if (error const wrong = next.plan(changes[i], i); wrong.code != errc::ok) return wrong;
     }
-    if (awaits_anybody() && !next.awaits_anybody()) next.keep_who_retired_for_them(changes);
+    if (awaits_anybody() && !next.awaits_one_of(*this)) next.keep_who_retired_for_them(changes);
     result<basic_membership> const both = next.as_planned();
     return both && next.awaits_anybody() ? result<basic_membership>{next} : both;
   }
@@ -414,6 +414,13 @@ struct basic_membership {
     one->learner_next = one->votes() && change.role == role_change::learner;
     one->retiring = one->learner_next || change.role == role_change::removed;
     return {};
+  }
+  constexpr bool awaits_one_of(basic_membership const& earlier) const noexcept {
+    for (group_member const& one : earlier.members) {
+      group_member const* const still = find(one.node);
+      if (one.joining && still != nullptr && still->joining) return true;
+    }
+    return false;
   }
   // Called if all joining members are removed before their promotion: retiring voters then stay,
   // unless `changes` name them again.

@@ -38,7 +38,7 @@ inline constexpr rejection too_much_uncommitted{
     refusal::full, {errc::exhausted, "raft: the log has no room within max_uncommitted"}};
 inline constexpr rejection too_many_tickets{
     refusal::full,
-    {errc::exhausted, "raft: no room for this ticket; take the tickets of reads from a counter"}};
+    {errc::exhausted, "raft: no room for this ticket; give reads a ticket counter of their own"}};
 }  // namespace rejections
 
 /// A host gets the sentence if its function has a fourth parameter.

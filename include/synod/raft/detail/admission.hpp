@@ -49,26 +49,30 @@ inline rejection const* rejection_of(raft::state<System, N> const& s,
 
 /// Whether `asked` would be merged with another change whose new voters are still catching up, and
 /// one of the two takes a vote away. A configuration does not record who leaves for whom, so
-/// withdrawing either would affect the other. Naming such a new voter again extends its change.
+/// withdrawing either would affect the other. Naming such a new voter again extends its change; an
+/// extension that takes a vote away must name them all.
 template <std::size_t N>
 bool depends_on_another_change(basic_membership<N> const& now, basic_membership<N> const& next,
                                basic_change_members<N> const& asked) noexcept {
-  bool is_other_waiting = false;
-  bool does_other_take_votes = false;
+  bool extends = false, is_other_waiting = false;
+  bool adds_votes = false, takes_votes = false, repeats_taking = false, were_votes_taken = false;
   for (group_member const& one : next.members) {
     group_member const* const before = now.find(one.node);
-    is_other_waiting |= one.joining && before != nullptr && before->joining;
-    does_other_take_votes |= one.retiring && before->retiring;
+    bool is_named = false;
+    for (membership_change const change : asked.changes)
+      is_named |= change.node == one.node && change.role != role_change::updated;
+    if (one.joining && before != nullptr && before->joining) {
+      (is_named ? extends : is_other_waiting) = true;
+    } else if (one.retiring && before->retiring) {
+      were_votes_taken = true;
+      repeats_taking |= is_named;
+    } else {
+      adds_votes |= one.joining;
+      takes_votes |= one.retiring;
+    }
   }
-  bool conflicts = false;
-  for (membership_change const one : asked.changes) {
-    group_member const* const after = next.find(one.node);
-    if (after == nullptr || one.role == role_change::updated) continue;
-    group_member const* const before = now.find(one.node);
-    if (after->joining && before != nullptr && before->joining) return false;
-    conflicts |= after->retiring || (after->joining && does_other_take_votes);
-  }
-  return is_other_waiting && conflicts;
+  if (!is_other_waiting) return false;
+  return takes_votes || (!extends && (repeats_taking || (adds_votes && were_votes_taken)));
 }
 
 /// Empty if the change is accepted. `next` is its `first_configuration`.
