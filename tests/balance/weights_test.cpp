@@ -249,6 +249,18 @@ TEST_CASE("least request follows the weights again when a burst is over", "[bala
   for (std::size_t i = 0; i < 3; ++i) CHECK(std::abs(all[i] - 10 * static_cast<int>(i + 1)) <= 2);
 }
 
+TEST_CASE("least request returns to a backend that keeps one call of a burst", "[balance]") {
+  auto pool = balancer_of<least_request>({{2}, {1}}, {.bias = GENERATE(1.0, 2.0)});
+  synod::splitmix64 random{1};
+  std::vector<synod::load_balancer<least_request>::permit> stalled;
+  while (stalled.size() < 100) {
+    auto call = pool.pick({}, random);
+    if (call.backend() == 0) stalled.push_back(std::move(call));
+  }
+  stalled.resize(1);
+  CHECK(counts(pool, 2, 40)[0] > 0);
+}
+
 TEMPLATE_TEST_CASE("more room and repeated weights leave the order alone", "[balance]",
                    smooth_weighted, earliest_deadline, static_stride, least_request) {
   backend_list const given{{5}, {1}, {3}, {1}};

@@ -237,6 +237,22 @@ TEST_CASE("the replicas of a typed ring vote as objects or by name", "[quorum]")
   CHECK(tally_of(plain.replicas("key", 2))->vote(address{"b"}, true) == vote_status::counted);
 }
 
+struct equal_by_port {
+  std::string host;
+  int port = 80;
+  bool operator==(equal_by_port const& other) const { return port == other.port; }
+};
+
+TEST_CASE("nodes of a ring that compare equal keep their own votes", "[quorum]") {
+  auto const ring =
+      synod::typed_ring<equal_by_port, &equal_by_port::host>::make({{"a"}, {"b"}, {"c"}}).value();
+  auto read = tally_of<int>(ring.replicas("key", 3), at_least(3)).value();
+  CHECK(read.vote(equal_by_port{"b"}, 1) == vote_status::not_a_member);
+  for (auto const& each : ring.replicas("key", 3))
+    CHECK(read.vote(each, 1) == vote_status::counted);
+  CHECK(read.supporters(1).size() == 3);
+}
+
 TEST_CASE("the allocating typed tally shows its weight and voters, and prints", "[quorum]") {
   using votes = synod::typed_tally<std::string, std::dynamic_extent, synod::weighted>;
   auto ballot = votes::make(synod::weighted::make({3, 0, 2}).value(), {"a", "b", "c"}).value();

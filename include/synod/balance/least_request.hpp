@@ -82,15 +82,14 @@ class least_request : public plain_policy {
   void finished(std::uint32_t number, backend_state const& backend, duration, call_outcome,
                 instant now) noexcept {
     if (had_burst_) [[unlikely]] {
-      check_idle(number, backend, now);
+      check_deadline(number, backend, now);
     }
   }
 
  private:
-  SYNOD_NOINLINE void check_idle(std::uint32_t number, backend_state const& backend,
-                                 instant now) noexcept {
-    if (backend.active != 0) return;
-    schedule_.weight_rose(number, backend.zone, slow_start_.weight_of(backend, now));
+  SYNOD_NOINLINE void check_deadline(std::uint32_t number, backend_state const& backend,
+                                     instant now) noexcept {
+    schedule_.weight_rose(number, backend.zone, weights(now)(backend));
   }
 
   double bias_;

@@ -195,6 +195,7 @@ class electorate {
 
   static named_error adopt(state& made, weight_threshold const& threshold) {
     std::uint64_t const total = made.rule.total.weight;
+    if (total == 0) return error{errc::bad_input, "electorate: no voter has any weight"};
     made.rule.votes_needed = threshold.weight_needed(total);
     if (made.rule.votes_needed != 0) return {};
     return {
@@ -265,10 +266,15 @@ class electorate {
     static_assert(!std::same_as<Given, bool> || std::same_as<key_type, bool>,
                   "electorate: the voter comes first, as in vote(voter, true)");
     if constexpr (detail::is_ring_node_of<Voter, Given>) {
+      std::uint32_t copy = absent, copies = 0;
       for (std::uint32_t index = 0; index < size(); ++index) {
-        if (state_->voters[index].is(given)) return index;
+        Given const* const node = state_->voters[index].node;
+        if (node == std::addressof(given)) return index;
+        if constexpr (std::equality_comparable<Given>) {
+          if (*node == given) copy = index, ++copies;
+        }
       }
-      return absent;
+      return copies == 1 ? copy : absent;
     } else if constexpr (std::same_as<Given, Voter> && !std::same_as<Voter, projected_key>) {
       return detail::find_voter_key(state_->keys, std::invoke(Key, given));
     } else {

@@ -88,15 +88,6 @@ template <class Node, class Name>
 struct ring_voter {
   Name name;
   Node const* node;
-
-  /// Whether `other` is this node, or an equal copy.
-  [[nodiscard]] bool is(Node const& other) const {
-    if constexpr (std::equality_comparable<Node>) {
-      return &other == node || other == *node;
-    } else {
-      return &other == node;
-    }
-  }
 };
 
 /// What users see of a stored voter.
