@@ -4,7 +4,6 @@
 
 # part | Debian package | command, function or file that shows it is present | for a library, its name in scripts/probe
 system_parts='
-cmake         | cmake                 | cmake
 ninja         | ninja-build           | ninja
 compiler      | g++                   | has_compiler
 clang         | clang                 | has_clang
@@ -70,7 +69,8 @@ cross         | g++-aarch64-linux-gnu | aarch64-linux-gnu-g++
 cross         | g++-i686-linux-gnu    | i686-linux-gnu-g++
 cross         | debootstrap           | /usr/sbin/debootstrap
 '
-python_parts='conan==2.34.0 mypy==2.5.0 ruff==0.17.8'
+python_parts='conan==2.36.0 mypy==2.5.0 ruff==0.17.8'
+cmake_package=cmake==4.4.5 # Debian's is too old
 redis_py=redis==8.2.1 # the part named redis is redis-cli
 
 expand_groups() {
@@ -82,8 +82,10 @@ expand_groups() {
       synod-etcd) expand_groups library openssl cli11 json nghttp2 protobuf protoc abseil ;;
       backends) expand_groups library openssl grpc grpc-plugin protobuf protoc hiredis zookeeper libcurl json ;;
       tests) expand_groups server rocksdb sqlite lmdb range-v3 catch2 ;;
+      cmake) printf '%s ' cmake ;;
       conan | mypy | ruff | redis-py) printf '%s ' python venv "$part" ;;
       system) # except the cross compilers, which are large
+        printf '%s ' cmake
         awk 'NF && $1 != "cross" { printf "%s ", $1 }' <<<"$system_parts"
         ;;
       *)
@@ -102,6 +104,7 @@ has_compiler() {
     exit 1
   fi
 }
+has_cmake() { cmake -P scripts/probe/version.cmake >/dev/null 2>&1; }
 has_clang() { scripts/find-clang >/dev/null; }
 has_venv() { python3 -c 'import ensurepip' 2>/dev/null; }
 has_material() { [[ $(mkdocs build --help 2>/dev/null) == *material* ]]; }
@@ -182,6 +185,11 @@ pip_install() { # name==version, into build/venv
 need() { # part or group...
   local wanted names='' missing=() found=unknown name package probe target
   wanted=" $(expand_groups "$@")"
+  if [[ $wanted == *" cmake "* ]] && ! has_cmake; then
+    need python venv
+    pip_install "$cmake_package"
+    PATH=$PWD/build/venv/bin:$PATH
+  fi
   while IFS='| ' read -r name package probe target; do
     if [[ -z $name || $wanted != *" $name "* ]] || present "$probe" </dev/null; then continue; fi
     if [[ -n $target ]]; then

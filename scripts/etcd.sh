@@ -2,7 +2,7 @@
 # ./dev etcd (tests/etcd/README.md), and the benchmarks that run etcd 3.7.
 
 pinned_etcd() { # [package]: prints the path of etcd 3.7 or one of its tools, built once into Go's per-user cache
-  present go || { echo "dev: building etcd needs Go 1.26" >&2; exit 1; }
+  present go || { echo "dev: building etcd needs Go 1.27" >&2; exit 1; }
   pinned_go -C benchmarks/etcd tool -n "go.etcd.io/etcd/${1:-server/v3}"
 }
 

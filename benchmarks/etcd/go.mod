@@ -1,7 +1,7 @@
 // Pins etcd, etcdctl and benchmark for tests and benchmarks: see pinned_etcd in scripts/etcd.sh.
 module synod/benchmarks/etcd
 
-go 1.26.0
+go 1.27.0
 
 tool (
 	go.etcd.io/etcd/etcdctl/v3

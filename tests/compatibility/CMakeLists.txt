@@ -11,7 +11,7 @@ if(TARGET synod-library-sharded)
   endif()
 endif()
 
-find_package(Python3 3.11 QUIET COMPONENTS Interpreter)
+find_package(Python3 3.15 QUIET COMPONENTS Interpreter)
 
 # synod_compatibility_test(<name> RUN <script> <argument> ... PROGRAMS <target> ...)
 function(synod_compatibility_test name)

@@ -1,7 +1,7 @@
 # The rules of docs/data-safety.md, on real processes of a plain and of a sharded service.
-find_package(Python3 3.11 QUIET COMPONENTS Interpreter)
+find_package(Python3 3.15 QUIET COMPONENTS Interpreter)
 if(NOT Python3_FOUND OR NOT TARGET synod-library-sharded)
-  message(STATUS "synod: leaving out tests/faults; they need Python 3.11 and synod::compiled")
+  message(STATUS "synod: leaving out tests/faults; they need Python 3.15 and synod::compiled")
   return()
 endif()
 

@@ -1,7 +1,7 @@
 # Tests of ./dev and of the runners in .ci.
-find_package(Python3 3.11 QUIET COMPONENTS Interpreter)
+find_package(Python3 3.15 QUIET COMPONENTS Interpreter)
 if(NOT Python3_FOUND OR NOT LINUX)
-  message(STATUS "synod: leaving out tests/tiers; they need Linux and Python 3.11")
+  message(STATUS "synod: leaving out tests/tiers; they need Linux and Python 3.15")
   return()
 endif()
 

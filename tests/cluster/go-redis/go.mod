@@ -1,6 +1,6 @@
 module synod/tests/cluster/go-redis
 
-go 1.22
+go 1.27.0
 
 require (
 	github.com/go-redsync/redsync/v4 v4.13.0

@@ -43,7 +43,7 @@ class Recipe(unittest.TestCase):
             cls.conan("export", ".")
         cls.conan("export", ROOT)
         (cls.work / "profile").write_text("[settings]\nos=Linux\narch=x86_64\nbuild_type=Release\ncompiler=gcc\n"
-                                          "compiler.version=12\ncompiler.libcxx=libstdc++11\ncompiler.cppstd=20\n")
+                                          "compiler.version=16\ncompiler.libcxx=libstdc++11\ncompiler.cppstd=20\n")
 
     @classmethod
     def conan(cls, *words):
