@@ -147,6 +147,8 @@ class AccessTest(unittest.TestCase):
         if usage:
             command += f" -CA {by}.pem -CAkey {by}.key -addext basicConstraints=CA:FALSE -addext extendedKeyUsage={usage}"
             command += f" -addext subjectAltName={names or 'DNS:' + name}"
+        else:
+            command += " -addext keyUsage=critical,keyCertSign,cRLSign"
         subprocess.run(command.split(), cwd=self.folder, check=True, capture_output=True)
 
     def write(self, name, text):

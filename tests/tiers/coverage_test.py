@@ -98,7 +98,7 @@ class Tiers(unittest.TestCase):
 
     def test_every_test_script_has_a_caller(self):
         callers = text("dev", "scripts/*.sh", ".ci/run", ".ci/release-check", "examples/CMakeLists.txt",
-                       "tests/**/CMakeLists.txt", "tests/*.cmake")
+                       "tests/**/CMakeLists.txt", "tests/*.cmake", "tests/consumers/run")
         is_script = re.compile(r"\A#!|^if __name__|^(sys\.exit|unittest\.main)\(", re.MULTILINE)
         scripts = [path for path in files("tests/*", "tests/**/*.py", "tests/*/*") if path.suffix in ("", ".py")
                    and path.name not in GENERATORS and is_script.search(path.read_text(encoding="utf-8"))]

@@ -21,6 +21,7 @@ def run(folder, *words):
 
 def make_authority(folder, name):
     run(folder, "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256", "-nodes", "-days", "2",
+        "-addext", "keyUsage=critical,keyCertSign,cRLSign",
         "-subj", f"/CN={name}", "-keyout", f"{name}.key", "-out", f"{name}.pem")
 
 
