@@ -31,13 +31,12 @@ struct node final : reply_handler {
         database(in.directory.subdirectory(std::to_string(number))) {}
 
   template <class Machine>
-  void start(Machine machine, std::string const& peers = "1=h:1") {
+  void start(Machine machine, std::string const& peers = "1=h:1", service_tuning tuning = {}) {
     service_options options{
         .id = id, .peers = peers, .joins = id != 1, .snapshot_entries = 5 + world.below(50)};
     options.open_log = [this](auto const&, auto&) { return any_log{log}; };
     process = std::make_unique<sim::service_process>(
-        world, computer, options, service_tuning{},
-        synod::detail::erase_type<Machine>(std::move(machine)));
+        world, computer, options, tuning, synod::detail::erase_type<Machine>(std::move(machine)));
   }
   void crash() {
     computer.endpoint->kill(true);
@@ -97,6 +96,22 @@ TEST_CASE("an imported state survives early crashes, and reaches a node that joi
     second.call(example::append{"a", "y"}, seconds(20));
     INFO(seed << ": " << in.world.outcome().violation);
     CHECK(file_store{second.database}.query({"a"}) == "xxxxxxxxxxy");
+  }
+}
+
+TEST_CASE("a node that joins a busy leader gets an intact snapshot") {
+  for (std::uint64_t seed = 0; seed < 200; ++seed) {
+    lab in{seed};
+    node first{in, 1};
+    node second{in, 2};
+    first.start(file_store{first.database}, "1=h:1", {.keep_entries = 0});
+    for (int i = 0; i < 60; ++i) first.call(example::append{"a", "x"}, milliseconds(50));
+    second.start(file_store{second.database}, "1=h:1,2=h:2");
+    for (int i = 0; i < 100; ++i)
+      first.call(example::append{"a", "x"}, in.world.up_to(milliseconds(10)));
+    second.call(example::append{"a", "y"}, seconds(5));
+    INFO(seed << ": " << in.world.outcome().violation);
+    CHECK(file_store{second.database}.query({"a"}) == std::string(160, 'x') + "y");
   }
 }
 

@@ -205,7 +205,12 @@ class hosted_group {
     link_lanes const* const link = self().link_to(to);
     if (disk && link == nullptr) return false;
     if (disk && !disk->request_full_snapshot()) return awaits_full_snapshot_.insert(to), false;
-    if (disk) disk->on_chunk(raft::chunk_in(request));
+    if (disk) {  // that request may have read the log, which ends the life of `bytes`
+      auto const read = store_.read_snapshot(raft::chunk_in(request));
+      if (!read) return false;
+      bytes = {*read, 0};
+      disk->on_chunk(raft::chunk_in(request));
+    }
     if (link != nullptr && host != nullptr && host->groups.size() == 1)
       host->space.memory.on_chunk(raft::chunk_in(request), self().now());
     if (link == nullptr || !link->is_paced()) return send(request, bytes);
@@ -466,10 +471,7 @@ class hosted_group {
     request.count = first.count;
     request.total = first.total;
     request.who = whole->who;
-    for (node_id const to : std::exchange(awaits_full_snapshot_, {})) {
-      if (auto const bytes = store_.read_snapshot(first))
-        send_chunks(to, request, payload{*bytes, 0});
-    }
+    for (node_id const to : std::exchange(awaits_full_snapshot_, {})) send_chunks(to, request, {});
   }
 
   group_id id_;

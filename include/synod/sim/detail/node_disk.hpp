@@ -47,6 +47,14 @@ class node_disk : public crashable<memory_log> {
     if (held) held->commit = std::max(held->commit, restored_commit_);
     return held;
   }
+  /// As in a log on files, each read overwrites the bytes of the previous one.
+  std::optional<std::span<std::byte const>> read_snapshot(
+      snapshot_chunk const& part) const noexcept {
+    auto const held = crashable::read_snapshot(part);
+    if (!held) return std::nullopt;
+    last_read_.assign(held->begin(), held->end());
+    return last_read_;
+  }
   std::optional<synod::completion> poll(instant now) noexcept {
     if (failure_ || now < hung_until) return std::nullopt;
     auto const done = crashable::poll(now);
@@ -117,6 +125,7 @@ class node_disk : public crashable<memory_log> {
     }
   }
 
+  mutable std::vector<std::byte> last_read_;
   std::uint64_t incarnation_;
   std::map<std::string, std::string, std::less<>> notes_;
   std::vector<unsynced_note> unsynced_;
