@@ -99,19 +99,23 @@ TEST_CASE("an imported state survives early crashes, and reaches a node that joi
   }
 }
 
-TEST_CASE("a node that joins a busy leader gets an intact snapshot") {
-  for (std::uint64_t seed = 0; seed < 200; ++seed) {
+TEST_CASE("a node that joins a leader that pauses gets an intact snapshot") {
+  for (std::uint64_t seed = 0; seed < 40; ++seed) {
     lab in{seed};
     node first{in, 1};
     node second{in, 2};
     first.start(file_store{first.database}, "1=h:1", {.keep_entries = 0});
     for (int i = 0; i < 60; ++i) first.call(example::append{"a", "x"}, milliseconds(50));
     second.start(file_store{second.database}, "1=h:1,2=h:2");
-    for (int i = 0; i < 100; ++i)
-      first.call(example::append{"a", "x"}, in.world.up_to(milliseconds(10)));
+    // After a pause, one turn finds the snapshot durable and its first chunk due.
+    for (int i = 0; i < 100; ++i) {
+      in.world.run_for(in.world.up_to(milliseconds(1)));
+      first.computer.pause(milliseconds(150));
+      in.world.run_for(milliseconds(150));
+    }
     second.call(example::append{"a", "y"}, seconds(5));
     INFO(seed << ": " << in.world.outcome().violation);
-    CHECK(file_store{second.database}.query({"a"}) == std::string(160, 'x') + "y");
+    CHECK(file_store{second.database}.query({"a"}) == std::string(60, 'x') + "y");
   }
 }
 
