@@ -27,6 +27,7 @@ UNITS = {
     # The helpers of the last two folders have the same names as some in "tests".
     "sharding and simulation": ("tests/shard", "tests/sim/", "tests/adapters_rocksdb/", "tests/raft/"),
     "reflection": ("tests/reflect/", "tests/must_not_compile/reflect_"),  # likewise
+    "allocation failures": ("tests/ring_out_of_memory/", "tests/support/granted_allocations.hpp", "tests/no_exceptions/"),  # operator new
     "programs": ("",),
     "consumers": ("tests/consumers/",),
 }
