@@ -27,9 +27,9 @@ UNITS = {
     # The helpers of the last two folders have the same names as some in "tests".
     "sharding and simulation": ("tests/shard", "tests/sim/", "tests/adapters_rocksdb/", "tests/raft/"),
     "reflection": ("tests/reflect/", "tests/must_not_compile/reflect_"),  # likewise
-    "allocation failures": ("tests/ring_out_of_memory/", "tests/support/granted_allocations.hpp", "tests/no_exceptions/"),  # operator new
+    "allocation failures": ("tests/ring_out_of_memory/",),  # they replace operator new, as "tests" does
     "programs": ("",),
-    "consumers": ("tests/consumers/",),
+    "consumers": ("tests/consumers/", "examples/sqlite_node/"),
 }
 # clang-tidy 22 does not visit system headers. Outside the library, that is what ours are declared to be, and their
 # definitions are left out: otherwise each translation unit would check the whole library again.

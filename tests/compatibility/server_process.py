@@ -10,7 +10,6 @@ import time
 from collections.abc import Callable, Iterator
 from contextlib import closing, contextmanager
 from pathlib import Path
-from typing import TypeVar
 
 sys.path.append(str(Path(__file__).resolve().parents[1] / "cluster"))
 from harness.processes import free_ports as free_ports  # type: ignore[import-not-found]  # noqa: E402
@@ -18,7 +17,6 @@ from harness.processes import free_ports as free_ports  # type: ignore[import-no
 TIMEOUT_SECONDS = 120  # only guards against hangs; the programs may have sanitizers and no optimisation
 Reply = str | int | None
 EAGER_SNAPSHOTS = ("--snapshot-entries", "1", "--keep-entries", "0")
-T = TypeVar("T")
 
 
 def free_addresses(count: int) -> list[str]:
@@ -36,7 +34,7 @@ def http_text(address: str, path: str, body: str | None = None) -> str:
             return ""
 
 
-def wait_until(condition: Callable[[], T], what: str) -> T:
+def wait_until[T](condition: Callable[[], T], what: str) -> T:
     deadline = time.monotonic() + TIMEOUT_SECONDS
     while not (value := condition()):
         if time.monotonic() > deadline:

@@ -21,7 +21,7 @@ except ImportError:
     redis = None
 
 
-def locked_increment(client: "redis.Redis") -> None:
+def locked_increment(client: redis.Redis) -> None:
     with client.lock("py:lock", timeout=60, sleep=0.005, blocking_timeout=30) as lock:
         value = int(client.get("locked_increment") or 0)
         lock.extend(1)
@@ -29,15 +29,15 @@ def locked_increment(client: "redis.Redis") -> None:
         client.set("locked_increment", value + 1)
 
 
-def pipelined_increment(client: "redis.Redis") -> None:
+def pipelined_increment(client: redis.Redis) -> None:
     first, second = (
         client.pipeline().incr("pipelined_increment").incr("py:twin").execute()
     )
     expect_equal(first, second, "two counters of one transaction")
 
 
-def watched_increment(client: "redis.Redis") -> None:
-    def body(pipe: "redis.client.Pipeline") -> None:
+def watched_increment(client: redis.Redis) -> None:
+    def body(pipe: redis.client.Pipeline) -> None:
         value = int(pipe.get("watched_increment") or 0)
         pipe.multi()
         pipe.set("watched_increment", value + 1)
