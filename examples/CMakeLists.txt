@@ -47,16 +47,16 @@ if(TARGET synod::asio)
 endif()
 
 find_package(SQLite3 QUIET)
-if(TARGET synod::asio AND TARGET synod::rocksdb AND TARGET SQLite::SQLite3)
+if(TARGET synod::asio AND TARGET synod::rocksdb AND TARGET SQLite3::SQLite3)
   find_library(SYNOD_LMDB_LIBRARY lmdb)
   if(SYNOD_LMDB_LIBRARY) # ./dev disk-state builds its own program.
     add_executable(synod-disk-state-node EXCLUDE_FROM_ALL "${PROJECT_SOURCE_DIR}/tests/disk/large_state/node.cpp")
     target_include_directories(synod-disk-state-node PRIVATE "${PROJECT_SOURCE_DIR}")
-    target_link_libraries(synod-disk-state-node PRIVATE synod-library-node synod::rocksdb SQLite::SQLite3 "${SYNOD_LMDB_LIBRARY}")
+    target_link_libraries(synod-disk-state-node PRIVATE synod-library-node synod::rocksdb SQLite3::SQLite3 "${SYNOD_LMDB_LIBRARY}")
   endif()
   if("heavy" IN_LIST SYNOD_TESTS)
     add_executable(synod-example-disk disk/main.cpp)
-    target_link_libraries(synod-example-disk PRIVATE synod-library-node synod::rocksdb SQLite::SQLite3)
+    target_link_libraries(synod-example-disk PRIVATE synod-library-node synod::rocksdb SQLite3::SQLite3)
     foreach(database rocksdb sqlite)
       set(run "echo append key abc | $<TARGET_FILE:synod-example-disk> ${database} 1 1=127.0.0.1:0 ${database} 2>/dev/null")
       add_test(NAME examples.synod-example-disk.${database} COMMAND sh -c "rm -rf ${database} && ${run} && ${run}")
@@ -76,7 +76,7 @@ if(TARGET synod::asio AND TARGET gRPC::grpc_cpp_plugin AND TARGET protobuf::prot
 endif()
 
 find_package(Python3 QUIET COMPONENTS Interpreter)
-if(TARGET SQLite::SQLite3 AND TARGET protobuf::protoc AND TARGET protobuf::libprotobuf AND Python3_FOUND)
+if(TARGET SQLite3::SQLite3 AND TARGET protobuf::protoc AND TARGET protobuf::libprotobuf AND Python3_FOUND)
   add_subdirectory(sqlite_node)
   add_test(NAME examples.synod-example-sqlite-node
     COMMAND Python3::Interpreter -B "${PROJECT_SOURCE_DIR}/tests/raft/sqlite_node_kills.py"

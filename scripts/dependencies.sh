@@ -19,7 +19,7 @@ range-v3      | librange-v3-dev       | /usr/include/range/v3/version.hpp   | ra
 catch2        | catch2                | /usr/include/catch2/catch*.hpp      | Catch2::Catch2
 cli11         | libcli11-dev          | /usr/include/CLI/CLI.hpp            | CLI11::CLI11
 rocksdb       | librocksdb-dev        | /usr/include/rocksdb/db.h           | synod-found::rocksdb
-sqlite        | libsqlite3-dev        | /usr/include/sqlite3.h              | SQLite::SQLite3
+sqlite        | libsqlite3-dev        | /usr/include/sqlite3.h              | SQLite3::SQLite3
 lmdb          | liblmdb-dev           | /usr/include/lmdb.h                 | SYNOD_LMDB_LIBRARY
 openssl       | libssl-dev            | /usr/include/openssl/ssl.h          | OpenSSL::SSL
 crypt         | libcrypt-dev          | /usr/include/crypt.h                | synod-found::crypt

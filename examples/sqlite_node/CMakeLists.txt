@@ -6,4 +6,4 @@ set_source_files_properties(node.pb.cc PROPERTIES COMPILE_OPTIONS -w SKIP_PRECOM
 
 add_executable(synod-example-sqlite-node main.cpp node.pb.cc)
 target_include_directories(synod-example-sqlite-node SYSTEM PRIVATE "${CMAKE_CURRENT_BINARY_DIR}")
-target_link_libraries(synod-example-sqlite-node PRIVATE synod::synod protobuf::libprotobuf SQLite::SQLite3)
+target_link_libraries(synod-example-sqlite-node PRIVATE synod::synod protobuf::libprotobuf SQLite3::SQLite3)
