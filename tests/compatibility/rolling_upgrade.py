@@ -97,7 +97,9 @@ class Upgrade(ProcessCase):
             for n, version in STEPS:
                 progress()
                 wait_for_protocol("old")
-                wait_for_limits()
+                # An upgraded leader of a shard rejects it until the last node is upgraded (docs/compatibility.md).
+                expected = "^done$" if kind == "plain" else "^done$|some node does not know"
+                wait_until(lambda expected=expected: re.search(expected, ask(admin, "limit 4")), "a leader")
                 offset += 1
                 self.assertEqual(recreate_topic(admin), offset)
                 restart(n, version)
