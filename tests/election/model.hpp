@@ -32,6 +32,7 @@ class model : public quiet_model<model, core, crashable<memory_record<ballot>, b
     who_ = who;
     random_ = random;
     led_.clear();
+    last_.reset();
     silent_ = false;
     for (std::size_t slot = 0; slot < who.members.size(); ++slot) s.wake_later(slot, pause());
   }
