@@ -7,7 +7,9 @@
 #include <concepts>
 #include <cstdint>
 #include <deque>
+#include <map>
 #include <optional>
+#include <utility>
 
 #include "synod/base/random.hpp"
 #include "synod/raft.hpp"
@@ -37,6 +39,7 @@ class probed_core : public Core {
     probed_core made;
     static_cast<Core&>(made) = *started;
     made.random_ = splitmix64{options.seed};
+    made.id_ = options.self;
     made.members_ = made.members();
     made.is_committed_ = made.commit() >= made.members_.at.index;
     return made;
@@ -48,6 +51,11 @@ class probed_core : public Core {
     }
   void step(Event const& event, instant now, Host& host) noexcept {
     tap<Host> tapped{*this, host};
+    if constexpr (std::same_as<Event, received<typename Core::message>>) {
+      heard_at_[event.from] = ++arrivals_;
+      if (event.message.type == raft::message_type::read_index)
+        requested_at_.try_emplace({event.from, event.message.number}, arrivals_);
+    }
     if constexpr (std::same_as<Event, read_index>) {
       read(event.id, now, tapped);
     } else {
@@ -89,8 +97,10 @@ class probed_core : public Core {
     auto const& storage() noexcept { return next.storage(); }
     void write(typename Core::batch const& batch, write_id id) noexcept { next.write(batch, id); }
     void send(node_id to, sealed<typename Core::message> const& message) noexcept {
-      if (auto const* const open = message.open(self.durable_upto());
-          open != nullptr &&
+      auto const* const open = message.open(self.durable_upto());
+      if (open != nullptr && open->type == raft::message_type::read_index_reply)
+        self.check_grant(to, open->number);
+      if (open != nullptr &&
           detail::without_unused_fields(*open, raft::used_by::any_protocol) != *open)
         self.fault_ = "probe: a message uses a field that check_messages does not require";
       next.send(to, message);
@@ -137,6 +147,11 @@ class probed_core : public Core {
     ended_reads_ += is_oldest ? 1 : 0;
     return ended;
   }
+  void check_grant(node_id follower, std::uint64_t request) {
+    std::uint64_t const since = requested_at_.at({follower, request});
+    if (this->is_cut_off([&](node_id each) { return each == id_ || heard_at_[each] >= since; }))
+      fault_ = "probe: a read is granted, but no quorum has been heard since its request";
+  }
   void check_reports() {
     if (!this->next_deadline()) return;
     synod::leadership const now = this->leadership();
@@ -146,7 +161,11 @@ class probed_core : public Core {
       fault_ = "probe: a change of members was not reported";
   }
 
+  node_id id_;
   splitmix64 random_;
+  std::uint64_t arrivals_ = 0;  // counts messages; the clock of the next two
+  std::map<node_id, std::uint64_t> heard_at_;
+  std::map<std::pair<node_id, std::uint64_t>, std::uint64_t> requested_at_;  // by follower, number
   std::deque<waiting_read> reads_;
   std::uint64_t ended_reads_ = 0;
   synod::leadership leader_;  // as last reported, like the next two
