@@ -57,6 +57,7 @@ class transaction_audit {
       auto const is_open = [](auto const& each) { return each.second->is_open(); };
       bool const has_open_part = std::ranges::any_of(known.traces, is_open);
       if (has_open_part && committed.contains(id)) commit(id, history);
+      if (may_be_decided_later(known)) torn_.push_back({{}, id});
       if (std::ranges::none_of(known.writers, [&](group_id each) { return lossy_.contains(each); }))
         continue;
       if (has_open_part && known.is_committed) commit(id, history);
@@ -155,6 +156,14 @@ class transaction_audit {
            std::ranges::any_of(known.traces, [this](auto const& each) {
              group_id const decider = each.second->decider.value_or(each.first);
              return each.second->is_open() && decider != each.first && lossy_.contains(decider);
+           });
+  }
+  /// Its client can still ask the decider to commit, unaware that a writer has lost the prepare.
+  bool may_be_decided_later(facts const& known) const {
+    return !known.is_committed && !known.is_decided && !has_aborted(known) &&
+           !std::ranges::includes(known.writers, lossy_) &&
+           std::ranges::any_of(known.traces, [](auto const& each) {
+             return each.second->is_open() && each.second->decider == each.first;
            });
   }
   /// Only the decision names all writers, and it may be lost.

@@ -1,0 +1,31 @@
+// SPDX-License-Identifier: BSL-1.0
+#include "synod/shard/detail/recovery/transaction_audit.hpp"
+
+#include <string>
+#include <vector>
+
+#include "tests/support/catch.hpp"
+
+// NOLINTBEGIN(bugprone-chained-comparison): Catch2's assertions expand to one
+TEST_CASE("a recovery lists a transaction that an intact decider can still commit") {
+  namespace sharding = synod::detail::sharding;
+  bool const is_aborted = GENERATE(false, true);
+  bool const is_other_lost = GENERATE(false, true);
+  sharding::replica_report decider{.has_all_transactions = true};
+  decider.transactions.push_back(
+      {.id = {1, 2}, .decider = 0, .keys = {"ann"}, .is_aborted = is_aborted});
+  sharding::replica_report const other{.has_all_transactions = true};
+
+  sharding::transaction_audit audit;
+  audit.add_shard(0, &decider, false);
+  audit.add_shard(1, is_other_lost ? nullptr : &other, is_other_lost);
+  sharding::recovery_history history;
+  audit.add_to(history, {});
+
+  REQUIRE(history.torn.size() == (is_other_lost && !is_aborted ? 1U : 0U));
+  for (auto const& each : history.torn) {
+    CHECK_FALSE(each.is_certain);
+    CHECK(each.keys.at(0) == std::vector<std::string>{"ann"});
+  }
+}
+// NOLINTEND(bugprone-chained-comparison)
