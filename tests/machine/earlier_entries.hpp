@@ -14,26 +14,26 @@ namespace synod::test {
 /// A call without the last members that have their default values.
 template <class Machine, class Call>
 std::vector<std::byte> trimmed_call(Call const& call) {
-  std::vector<std::byte> bytes(typed_machine<Machine>::whole_call_size(call));
-  (void)typed_machine<Machine>::encode_whole_call(call, bytes);  // for its number
-  bytes.resize(sizeof(detail::call_number) + detail::open_size(call));
-  detail::byte_writer to{bytes.data() + sizeof(detail::call_number)};
+  std::vector<std::byte> encoded(typed_machine<Machine>::whole_call_size(call));
+  (void)typed_machine<Machine>::encode_whole_call(call, encoded);  // for its number
+  encoded.resize(sizeof(detail::call_number) + detail::open_size(call));
+  detail::byte_writer to{encoded.data() + sizeof(detail::call_number)};
   detail::put_open(to, call);
-  return bytes;
+  return encoded;
 }
 
 /// Empty unless the command is an announcement.
 inline std::vector<std::byte> without_schemas(std::span<std::byte const> command) {
-  std::vector<std::byte> bytes;
-  if (detail::number_of_call(command) != detail::announcement_number) return bytes;
+  std::vector<std::byte> encoded;
+  if (detail::number_of_call(command) != detail::announcement_number) return encoded;
   detail::byte_reader from{command.subspan(sizeof(detail::call_number))};
   version_announcement news;
-  if (!from.get(news)) return bytes;
+  if (!from.get(news)) return encoded;
   detail::drop_schema(news.of.known);
-  machine::detail::append(bytes, detail::announcement_number, news);
-  for (machine_version part; from.get(part); machine::detail::append(bytes, part))
+  machine::detail::append(encoded, detail::announcement_number, news);
+  for (machine_version part; from.get(part); machine::detail::append(encoded, part))
     detail::drop_schema(part);
-  return bytes;
+  return encoded;
 }
 
 }  // namespace synod::test
