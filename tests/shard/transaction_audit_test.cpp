@@ -28,4 +28,22 @@ TEST_CASE("a recovery lists a transaction that an intact decider can still commi
     CHECK(each.keys.at(0) == std::vector<std::string>{"ann"});
   }
 }
+
+TEST_CASE("a recovery lists a transaction whose prepare has not reached its intact decider") {
+  namespace sharding = synod::detail::sharding;
+  sharding::replica_report const decider{.has_all_transactions = true};
+  sharding::replica_report writer{.has_all_transactions = true};
+  writer.transactions.push_back({.id = {1, 2}, .decider = 0, .keys = {"bob"}});
+
+  sharding::transaction_audit audit;
+  audit.add_shard(0, &decider, false);
+  audit.add_shard(1, &writer, false);
+  audit.add_shard(2, nullptr, true);
+  sharding::recovery_history history;
+  audit.add_to(history, {});
+
+  REQUIRE(history.torn.size() == 1);
+  CHECK_FALSE(history.torn[0].is_certain);
+  CHECK(history.torn[0].keys.at(1) == std::vector<std::string>{"bob"});
+}
 // NOLINTEND(bugprone-chained-comparison)

@@ -57,15 +57,13 @@ class transaction_audit {
       auto const is_open = [](auto const& each) { return each.second->is_open(); };
       bool const has_open_part = std::ranges::any_of(known.traces, is_open);
       if (has_open_part && committed.contains(id)) commit(id, history);
-      if (may_be_decided_later(known)) torn_.push_back({{}, id});
+      if (may_commit_later(known)) torn_.push_back({{}, id});
       if (std::ranges::none_of(known.writers, [&](group_id each) { return lossy_.contains(each); }))
         continue;
       if (has_open_part && known.is_committed) commit(id, history);
       if (has_open_part && has_aborted(known) && history.aborted.size() < max_ids / 4)
         history.aborted.insert(id);
-      if (known.missing_from.empty() &&
-          (may_have_unknown_writers(known) || may_commit_later(known)))
-        torn_.push_back({{}, id});
+      if (known.missing_from.empty() && may_have_unknown_writers(known)) torn_.push_back({{}, id});
       if (is_in_doubt(known) && history.held.size() < max_ids / 2) history.held.insert(id);
     }
     // The newest first, since not all may fit.
@@ -150,21 +148,16 @@ class transaction_audit {
       }
     }
   }
-  /// Its decision may be lost, but its client or the operator can still commit the other parts.
+  /// Its client or the operator can still commit the surviving parts, although the decision may be
+  /// lost, or the part of a writer that no log names.
   bool may_commit_later(facts const& known) const {
-    return !known.is_committed && !known.is_decided && !has_aborted(known) &&
-           std::ranges::any_of(known.traces, [this](auto const& each) {
-             group_id const decider = each.second->decider.value_or(each.first);
-             return each.second->is_open() && decider != each.first && lossy_.contains(decider);
-           });
-  }
-  /// Its client can still ask the decider to commit, unaware that a writer has lost the prepare.
-  bool may_be_decided_later(facts const& known) const {
-    return !known.is_committed && !known.is_decided && !has_aborted(known) &&
-           !std::ranges::includes(known.writers, lossy_) &&
-           std::ranges::any_of(known.traces, [](auto const& each) {
-             return each.second->is_open() && each.second->decider == each.first;
-           });
+    if (known.is_committed || known.is_decided || has_aborted(known)) return false;
+    bool const may_lack_writer = !std::ranges::includes(known.writers, lossy_);
+    return std::ranges::any_of(known.traces, [&](auto const& each) {
+      group_id const decider = each.second->decider.value_or(each.first);
+      return each.second->is_open() &&
+             (may_lack_writer || (decider != each.first && lossy_.contains(decider)));
+    });
   }
   /// Only the decision names all writers, and it may be lost.
   bool may_have_unknown_writers(facts const& known) const {
