@@ -12,5 +12,6 @@ if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
     foreach(warning array-bounds free-nonheap-object maybe-uninitialized restrict stringop-overflow stringop-overread)
       add_compile_options(-Wno-error=${warning})
     endforeach()
+    add_compile_options(-Wno-error=cpp) # Debian's Abseil includes <ciso646>, which has a #warning
   endif()
 endif()
