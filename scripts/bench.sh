@@ -15,7 +15,7 @@ cmd_bench() {
     bench_protocols
     return
   fi
-  if [[ ${names[0]} =~ ^(budgets|cluster|coordination|cost|etcd|overload|reads|sharding)$ ]]; then
+  if [[ ${names[0]} =~ ^(budgets|cluster|coordination|cost|etcd|overload|reads|sharding|width)$ ]]; then
     "bench_${names[0]}" "$@"
     return
   fi
@@ -48,6 +48,14 @@ bench_cost() { # [budgets | table]: instructions, counted by callgrind
   need python valgrind
   build release synod-cost-writes synod-cost-algorithms
   python3 -B benchmarks/cost/cost.py build/release/benchmarks/cost "$@"
+}
+
+bench_width() { # [options of width.py]: every operation of the placements, tallies and balancers at three sizes
+  local source programs=()
+  need python valgrind
+  build release synod-width
+  for source in benchmarks/width/*.cpp; do programs+=("build/release/benchmarks/width/synod-width-$(basename "$source" .cpp)"); done
+  python3 -B benchmarks/width/width.py "${programs[@]}" "$@"
 }
 
 bench_reads() { # the figures of docs/cluster-benchmark.md

@@ -1,0 +1,10 @@
+# The programs of `./dev bench width`, one for each source file.
+file(GLOB sources CONFIGURE_DEPENDS *.cpp)
+add_custom_target(synod-width)
+foreach(source IN LISTS sources)
+  get_filename_component(name "${source}" NAME_WE)
+  add_executable(synod-width-${name} EXCLUDE_FROM_ALL "${source}")
+  target_link_libraries(synod-width-${name} PRIVATE synod::synod)
+  target_include_directories(synod-width-${name} PRIVATE "${PROJECT_SOURCE_DIR}")
+  add_dependencies(synod-width synod-width-${name})
+endforeach()
