@@ -53,7 +53,7 @@ def companions() -> list[str]:
     return sorted(header for header in named if (INCLUDE / header).exists() and needs_only_xxhash(header))
 
 
-def inlined(header: str, seen: set[str]) -> Iterator[str]:
+def inlined(header: str, seen: set[str], kernels: str = "") -> Iterator[str]:
     is_guarded = header.endswith(".hpp")
     if is_guarded:
         seen.add(header)
@@ -62,10 +62,12 @@ def inlined(header: str, seen: set[str]) -> Iterator[str]:
     conditions = 0
     for line in text_of(header).splitlines():
         conditions += line.startswith("#if") - line.startswith("#endif")
-        found = re.match(r'#include "(synod/[^"]+)"', line)
+        if line.startswith("#define SYNOD_KERNELS "):
+            kernels = line.split()[-1]
+        found = re.match(r'#include "(synod/[^"]+)"', line.replace("SYNOD_KERNELS", kernels))
         if found and (INCLUDE / found[1]).exists():
             if found[1] not in seen:
-                yield from inlined(found[1], set(seen) if conditions else seen)
+                yield from inlined(found[1], set(seen) if conditions else seen, kernels)
         elif not line.startswith(("#pragma once", "// SPDX")):
             yield line
     if is_guarded:

@@ -18,11 +18,11 @@ files() { # the files of the tree that match, without what is built
 cmd_format() {
   need clang-format
   if [[ ${1-} != --check ]]; then
-    files '*.[hi]pp' '*.cpp' | xargs -r clang-format-19 -i
+    files '*.[hi]pp' '*lanes.inc' '*.cpp' | xargs -r clang-format-19 -i
     return
   fi
   local wrong
-  wrong=$(files '*.[hi]pp' '*.cpp' | xargs -r clang-format-19 --dry-run 2>&1 |
+  wrong=$(files '*.[hi]pp' '*lanes.inc' '*.cpp' | xargs -r clang-format-19 --dry-run 2>&1 |
     sed -nE 's/^([^ ]+:[0-9]+):[0-9]+: .*/format: \1/p' | uniq)
   if [[ -n $wrong ]]; then
     echo "$wrong"

@@ -20,7 +20,7 @@ WARNINGS = ["-Wall", "-Wextra", "-Wpedantic", "-Wconversion", "-Wshadow", "-Werr
 GOLDEN_TESTS = [
     "base/portable_integers", "hash/vectors", "machine/golden_snapshots", "machine/kv", "reflect/platform_golden",
     "resilience/buckets", "resilience/failure_detectors", "ring/bounded", "ring/golden", "ring/jump",
-    "ring/layout_envoy", "ring/layout_ketama", "ring/platform_golden",
+    "ring/layout_envoy", "ring/layout_ketama", "ring/platform_golden", "ring/batch_lookup", "ring/vector_paths", "ring/thinned",
 ]
 # Programs without I/O of ours, which instantiate the templates that the golden tests do not.
 TEMPLATE_USERS = ["load_balancing", "quorums", "replica", "resilience"]
@@ -49,7 +49,7 @@ def headers(with_io: bool) -> list[str]:
 
 def extensions_are_confined() -> None:
     extension = re.compile(r"__builtin_|__u?int128|gnu::|__atomic_|__attribute__|__PRETTY_|\b(__)?asm(__)?\(")
-    found = [str(path) for path in INCLUDE.rglob("*.[hi]pp")
+    found = [str(path) for path in [*INCLUDE.rglob("*.[hi]pp"), *INCLUDE.rglob("*lanes.inc")]
              if path != INCLUDE / "synod/base/compiler.hpp" and extension.search(path.read_text())]
     if found:
         raise Failure(f"compiler extensions outside base/compiler.hpp: {', '.join(found)}")

@@ -14,19 +14,21 @@
 #include "synod/ring/static_ring.hpp"
 #include "synod/ring/thinned_ring.hpp"
 #include "synod/ring/token_ring.hpp"
+#include "tests/ring/unmix.hpp"
+#include "tests/ring/vector_paths.hpp"
 #include "tests/support/catch.hpp"
 #include "tests/support/violation.hpp"
 
 namespace batch_lookup_tests {
 
 using synod::detail::batch_lookup;
-using synod::detail::batch_path;
+using synod::test::inverse;
+using synod::test::on_each_path;
+using synod::test::unmix;
 using hash_list = std::vector<std::uint64_t>;
 using index_list = std::vector<std::uint32_t>;
 
 constexpr std::uint32_t untouched = 0xdeadbeef;
-
-std::array<batch_lookup, 2> every_path() { return {{{batch_path::portable}, {}}}; }
 
 hash_list seeded_hashes(std::size_t count, std::uint64_t seed) {
   hash_list all{0, 1, ~std::uint64_t{0}, 0xffffffff, std::uint64_t{1} << 63};
@@ -44,56 +46,40 @@ std::vector<synod::ring_node> named_nodes(std::size_t count,
   return all;
 }
 
-// Inverses modulo 2^64, to construct hashes that reach cases too rare to be drawn.
-std::uint64_t inverse(std::uint64_t odd) {
-  std::uint64_t x = odd;
-  for (int i = 0; i < 5; ++i) x *= 2 - odd * x;
-  return x;
-}
-std::uint64_t unmix(std::uint64_t x) {
-  x = (x ^ x >> 31 ^ x >> 62) * inverse(0x94d049bb133111eb);
-  x = (x ^ x >> 27 ^ x >> 54) * inverse(0xbf58476d1ce4e5b9);
-  return x ^ x >> 30 ^ x >> 60;
-}
-
 template <class Rule>
 void compare_buckets(hash_list const& hashes, std::uint32_t buckets) {
   index_list expected(hashes.size() + 1, untouched);
   for (std::size_t i = 0; i < hashes.size(); ++i) expected[i] = Rule::bucket(hashes[i], buckets);
-  for (auto const lookup : every_path()) {
-    CAPTURE(lookup.path, buckets);
+  on_each_path([&] {
+    CAPTURE(buckets);
     index_list found(expected.size(), untouched);
-    lookup.buckets<Rule>(hashes, buckets, found.data());
+    batch_lookup{}.buckets<Rule>(hashes, buckets, found.data());
     REQUIRE(found == expected);
-  }
+  });
 }
 
 template <class P>
 void compare_hashes(P const& from, hash_list const& hashes) {
   index_list expected(hashes.size() + 1, untouched);
   for (std::size_t i = 0; i < hashes.size(); ++i) expected[i] = from.owner_index_of(hashes[i]);
-  for (auto const lookup : every_path()) {
-    CAPTURE(lookup.path, from.size());
+  on_each_path([&] {
+    CAPTURE(from.size());
     index_list found(expected.size(), untouched);
-    lookup.by_hash(from, hashes, found.data());
+    synod::owners_of(from, hashes, found);
     REQUIRE(found == expected);
-  }
+  });
 }
 
 template <class P, class Key>
 void compare_keys(P const& from, std::vector<Key> const& keys) {
   index_list expected(keys.size() + 1, untouched);
-  index_list found = expected;
-  index_list portable = expected;
   for (std::size_t i = 0; i < keys.size(); ++i)
     expected[i] = from.owner_index_of(synod::hash_key<typename P::hasher>(keys[i]));
-  synod::owners(from, keys, found);
-  REQUIRE(found == expected);
-  auto next = keys.begin();
-  for (auto* to = portable.data(); next != keys.end();) {
-    to += every_path()[0].by_key<synod::detail::batch_block>(from, next, keys.end(), to);
-  }
-  REQUIRE(portable == expected);
+  on_each_path([&] {
+    index_list found(expected.size(), untouched);
+    synod::owners(from, keys, found);
+    REQUIRE(found == expected);
+  });
 }
 
 /// The numbers, or their digits for a layout that takes no integers.
@@ -110,7 +96,7 @@ auto as_keys(hash_list const& numbers) {
 
 template <class P>
 void compare_lengths(P const& from) {
-  for (std::size_t const count : {0u, 1u, 7u, 8u, 9u, 10u, 11u, 12u, 13u, 14u, 255u, 256u, 521u}) {
+  for (std::size_t const count : {0u, 1u, 3u, 4u, 7u, 8u, 9u, 15u, 16u, 17u, 255u, 256u, 521u}) {
     compare_hashes(from, seeded_hashes(count, count));
     compare_keys(from, as_keys<P>(seeded_hashes(count, count)));
   }
@@ -174,9 +160,8 @@ TEST_CASE("batched lookup: anchors lose nodes in any order", "[ring][batch]") {
   }
 }
 
-// Batches of 15 reach both vector loops: across keys, and across nodes.
-TEST_CASE("batched lookup: rendezvous with any weights",
-          "[ring][batch][rendezvous_trusts_estimates]") {
+// Batches of 19 reach both vector loops: across keys, and across nodes.
+TEST_CASE("batched lookup: rendezvous with any weights", "[ring][batch]") {
   std::vector<std::vector<double>> const weights{
       {1},          {1, 1.5, 4},    {1, 1 + 1e-15},    {1e-300, 2e-300}, {1e300, 2e300},
       {1e44, 3e44}, {1e-27, 5e-28}, {5e-324, 1, 1e308}};
@@ -184,7 +169,7 @@ TEST_CASE("batched lookup: rendezvous with any weights",
   for (auto const& pattern : weights) {
     for (std::size_t const size : {1u, 2u, 3u, 15u, 16u, 17u, 23u, 44u}) {
       auto const from = synod::rendezvous::make(named_nodes(size, pattern)).value();
-      for (int i = 0; i < 8; ++i) compare_hashes(from, seeded_hashes(15, random()));
+      for (int i = 0; i < 8; ++i) compare_hashes(from, seeded_hashes(19, random()));
     }
   }
 }
@@ -201,7 +186,7 @@ TEST_CASE("batched lookup: rendezvous ties", "[ring][batch]") {
     for (std::size_t const size : {9u, 16u, 35u}) {
       auto const from =
           synod::basic_rendezvous<close_scores>::make(named_nodes(size, {1, weight})).value();
-      compare_hashes(from, hash_list(15, 0));
+      compare_hashes(from, hash_list(19, 0));
       compare_hashes(from, seeded_hashes(63, size));
     }
   }

@@ -258,31 +258,3 @@ TEST_CASE("batches of every size, of hashes and of keys", "[ring][line]") {
   nobody.owners(std::span<int const>{keys}, out);
   CHECK(out == std::array<std::uint32_t, 3>{synod::no_node, synod::no_node, synod::no_node});
 }
-
-#if defined(SYNOD_RING_LINE_BATCH_AVX2)
-TEST_CASE("the batch under its own name answers as the unit's", "[ring][line]") {
-  if (!has_avx2()) {
-    WARN("SKIPPED: this machine has no AVX2");
-    return;
-  }
-  synod::splitmix64 random{21};
-  constexpr unsigned bits = 6;
-  std::vector<narrow_line> lines(1u << bits);
-  for (std::size_t b = 0; b < lines.size(); ++b) {
-    std::vector<std::uint64_t> points(random.below(20));
-    for (auto& point : points) point = random() >> bits | b << (64 - bits);
-    std::sort(points.begin(), points.end());
-    std::vector<std::uint32_t> nodes(points.size());
-    for (auto& node : nodes) node = static_cast<std::uint32_t>(random.below(0x10000));
-    fill_line(lines[b], points.data(), nodes.data(), points.size(), bits, 3);
-  }
-  std::vector<std::uint64_t> hashes(100'000);
-  for (auto& hash : hashes) hash = random() & ~std::uint64_t{0xf000'0000'0000};
-  std::vector<std::uint32_t> plain(hashes.size());
-  std::vector<std::uint32_t> avx2(hashes.size());
-  bool const all = owners_in(lines.data(), bits, hashes.data(), hashes.size(), 0, plain.data());
-  CHECK_FALSE(all);
-  CHECK(owners_in_avx2(lines.data(), bits, hashes.data(), hashes.size(), 0, avx2.data()) == all);
-  CHECK(plain == avx2);
-}
-#endif

@@ -18,6 +18,7 @@
 #include "synod/ring/rendezvous.hpp"
 #include "synod/ring/thinned_ring.hpp"
 #include "synod/ring/token_ring.hpp"
+#include "tests/ring/vector_paths.hpp"
 #include "tests/support/catch.hpp"
 
 namespace {
@@ -51,19 +52,21 @@ TEST_CASE("every placement has the released owners", "[ring][golden]") {
   // 160 * 0.303125 is just below 48.5, and exactly 48.5 once rounded to double.
   std::vector<double> const fractional{0.1, 0.303125, 1.7, 2.3, 0.009375, 3.14159, 0.7};
 
-  CHECK(owners_digest<synod::hash_ring>(fractional) == 0xbd46d3d40bf1bfc3);
-  CHECK(owners_digest<synod::thinned_ring>(fractional) == 0xb2309d42ba2ffb73);
-  CHECK(owners_digest<synod::token_ring>(fractional) == 0x6c5961bcebe0bc96);
-  CHECK(owners_digest<synod::rendezvous>(fractional) == 0x746a5f334f59d009);
-  CHECK(owners_digest<synod::rendezvous>(equal) == 0x7e050aafdddfd95c);
-  CHECK(owners_digest<synod::envoy_ring>(fractional) == 0x65c12d79082f43df);
-  CHECK(owners_digest<synod::envoy_maglev>(fractional) == 0x1bfe450cd6f1c200);
-  CHECK(owners_digest<synod::jump>(equal) == 0x64d9f2633edf7227);
-  CHECK(owners_digest<synod::jump_back>(equal) == 0x9784985ffb16b391);
-  CHECK(owners_digest<synod::anchor>(equal) == 0x9784985ffb16b391);
-  CHECK(owners_digest<synod::ketama_ring<ketama::libketama>>(integral) == 0x8f226c3915d233c1);
-  CHECK(owners_digest<synod::ketama_ring<ketama::libmemcached>>(integral) == 0xf8e57fef859a52f2);
-  CHECK(owners_digest<synod::ketama_ring<ketama::spymemcached>>(equal) == 0xdec866278dacbcac);
+  synod::test::on_each_path([&] {
+    CHECK(owners_digest<synod::hash_ring>(fractional) == 0xbd46d3d40bf1bfc3);
+    CHECK(owners_digest<synod::thinned_ring>(fractional) == 0xb2309d42ba2ffb73);
+    CHECK(owners_digest<synod::token_ring>(fractional) == 0x6c5961bcebe0bc96);
+    CHECK(owners_digest<synod::rendezvous>(fractional) == 0x746a5f334f59d009);
+    CHECK(owners_digest<synod::rendezvous>(equal) == 0x7e050aafdddfd95c);
+    CHECK(owners_digest<synod::envoy_ring>(fractional) == 0x65c12d79082f43df);
+    CHECK(owners_digest<synod::envoy_maglev>(fractional) == 0x1bfe450cd6f1c200);
+    CHECK(owners_digest<synod::jump>(equal) == 0x64d9f2633edf7227);
+    CHECK(owners_digest<synod::jump_back>(equal) == 0x9784985ffb16b391);
+    CHECK(owners_digest<synod::anchor>(equal) == 0x9784985ffb16b391);
+    CHECK(owners_digest<synod::ketama_ring<ketama::libketama>>(integral) == 0x8f226c3915d233c1);
+    CHECK(owners_digest<synod::ketama_ring<ketama::libmemcached>>(integral) == 0xf8e57fef859a52f2);
+    CHECK(owners_digest<synod::ketama_ring<ketama::spymemcached>>(equal) == 0xdec866278dacbcac);
+  });
 }
 
 TEST_CASE("placement arithmetic is rounded as released, to the last bit", "[ring][golden]") {

@@ -41,7 +41,7 @@ def main():
     objdump, plain_path, avx2_path = sys.argv[1:]
     plain, avx2 = functions(objdump, plain_path), functions(objdump, avx2_path)
     wrong = [f"for the plain machine, with AVX: {name}"
-             for name, has in plain.items() if has and "avx2" not in name]
+             for name, has in plain.items() if has and not re.search("avx2|avx512", name)]
     shared = shared_names(objdump, plain_path) & shared_names(objdump, avx2_path)
     wrong += [f"in both objects, with AVX: {name}" for name in shared
               if plain.get(name) or avx2.get(name)]

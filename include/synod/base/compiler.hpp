@@ -50,13 +50,29 @@
 // Code that uses these has a scalar path for when SYNOD_VECTOR is undefined.
 #if !defined(__i386__)
 #define SYNOD_VECTOR(bytes) [[gnu::vector_size(bytes)]]
+#define SYNOD_SHUFFLE __builtin_shufflevector
+#define SYNOD_CONVERT __builtin_convertvector
 #define SYNOD_ASSUME_ALIGNED(address, bytes) __builtin_assume_aligned(address, bytes)
 #endif
 #if defined(__x86_64__)
 #define SYNOD_X86(instruction) __builtin_ia32_##instruction
 #define SYNOD_X86_TARGET(feature) [[gnu::target(feature)]]
 #define SYNOD_X86_SUPPORTS(feature) __builtin_cpu_supports(feature)
+#define SYNOD_VECTOR_REGISTER "v"
+// A CPU without LZCNT executes it as BSR, which is slow on AMD's CPUs and leaves a zero unchanged.
+#define SYNOD_X86_LZCNT_OR_BSR(integer) __asm__("lzcnt %0, %0" : "+r"(integer) : : "cc")
+#define SYNOD_X86_MOVE_IF_BELOW(x, limit, from, to)    \
+  __asm__("cmp {%2, %1|%1, %2}; cmovb {%3, %0|%0, %3}" \
+          : "+r"(to)                                   \
+          : "r"(x), "r"(limit), "r"(from)              \
+          : "cc")
+#elif defined(__aarch64__) && defined(__ARM_NEON) && SYNOD_LITTLE_ENDIAN
+#define SYNOD_NEON(instruction, result, a, b) __asm__(instruction : "=w"(result) : "w"(a), "w"(b))
+#define SYNOD_VECTOR_REGISTER "w"
 #endif
+// Keeps the optimizer from reordering the arithmetic that computed these values with what follows.
+#define SYNOD_FENCE(a, b) __asm__("" : "+r"(a), "+r"(b))
+#define SYNOD_VECTOR_FENCE(vector) __asm__("" : "+" SYNOD_VECTOR_REGISTER(vector))
 
 #else
 
@@ -91,6 +107,7 @@
 #define SYNOD_SUB_OVERFLOW ::synod::detail::sub_overflow
 #define SYNOD_MUL_OVERFLOW ::synod::detail::mul_overflow
 #define SYNOD_PREFETCH(address) static_cast<void>(address)
+#define SYNOD_FENCE(a, b) static_cast<void>((a) + (b))
 
 #define SYNOD_REFCOUNT_INCREMENT(count) (++::std::atomic_ref(count))
 #define SYNOD_REFCOUNT_DECREMENT(count) (--::std::atomic_ref(count))

@@ -3,12 +3,13 @@
 #pragma once
 
 #include <array>
-#include <bit>
 #include <cstddef>
 #include <cstdint>
 #include <string_view>
+#include <utility>
 
 #include "synod/base/abi.hpp"
+#include "synod/base/compiler.hpp"
 #include "synod/hash/little_endian.hpp"
 
 namespace synod::inline SYNOD_ABI {
@@ -34,54 +35,80 @@ inline constexpr std::uint32_t md5_sines[64] = {
 inline constexpr int md5_turns[4][4] = {
     {7, 12, 17, 22}, {5, 9, 14, 20}, {4, 11, 16, 23}, {6, 10, 15, 21}};
 
-/// One block of 64 bytes into the digest.
-constexpr void md5_block(md5_digest& digest, char const* block) noexcept {
-  auto [a, b, c, d] = digest;
-  for (std::uint32_t i = 0; i < 64; ++i) {
-    std::uint32_t const round = i / 16;
-    std::uint32_t mixed = 0;
-    std::uint32_t word = 0;
-    if (round == 0) {
-      mixed = (b & c) | (~b & d);
-      word = i;
-    } else if (round == 1) {
-      mixed = (b & d) | (c & ~d);
-      word = 5 * i + 1;
-    } else if (round == 2) {
-      mixed = b ^ c ^ d;
-      word = 3 * i + 5;
-    } else {
-      mixed = c ^ (b | ~d);
-      word = 7 * i;
-    }
-    std::uint32_t const sum = a + mixed + load32(block + 4 * (word % 16)) + md5_sines[i];
-    a = d;
-    d = c;
-    c = b;
-    b += std::rotl(sum, md5_turns[round][i % 4]);
+/// Step `I` of RFC 1321, section 3.4, on integers or on vectors of them. Only `b` comes from the
+/// step before, so everything else is added first.
+template <unsigned I, class Word>
+SYNOD_ALWAYS_INLINE constexpr void md5_step(Word (&state)[4], Word const* words) noexcept {
+  constexpr unsigned round = I / 16;
+  constexpr unsigned word = round == 0   ? I
+                            : round == 1 ? 5 * I + 1
+                            : round == 2 ? 3 * I + 5
+                                         : 7 * I;
+  constexpr int turn = md5_turns[round][I % 4];
+  Word const& b = state[(65 - I) % 4];
+  Word const& c = state[(66 - I) % 4];
+  Word const& d = state[(67 - I) % 4];
+  Word sum = state[(64 - I) % 4] + md5_sines[I] + words[word % 16];
+  Word early = round == 3 ? ~d : c ^ d;
+  if constexpr (round == 1) sum += c & ~d;
+  if constexpr (sizeof(Word) == 4) {
+    if (!SYNOD_STD(is_constant_evaluated)()) SYNOD_FENCE(sum, early);
   }
-  digest = {digest[0] + a, digest[1] + b, digest[2] + c, digest[3] + d};
+  if constexpr (round == 0) sum += d ^ (b & early);
+  if constexpr (round == 1) sum += b & d;
+  if constexpr (round == 2) sum += b ^ early;
+  if constexpr (round == 3) sum += c ^ (b | early);
+  state[(64 - I) % 4] = b + (sum << turn | sum >> (32 - turn));
+}
+
+/// Adds a block of 16 words to the digest.
+template <class Word, unsigned... I>
+SYNOD_ALWAYS_INLINE constexpr void md5_steps(Word (&digest)[4], Word const* words,
+                                             std::integer_sequence<unsigned, I...>) noexcept {
+  Word state[4] = {digest[0], digest[1], digest[2], digest[3]};
+  (md5_step<I>(state, words), ...);
+  digest[0] += state[0];
+  digest[1] += state[1];
+  digest[2] += state[2];
+  digest[3] += state[3];
+}
+
+/// How many blocks a message has with its padding: a one bit, zeros, and its length in bits.
+constexpr std::size_t md5_blocks(std::size_t bytes) noexcept { return (bytes + 8) / 64 + 1; }
+
+/// Writes the nonzero words of a block of the padded message, `stride` elements apart.
+SYNOD_ALWAYS_INLINE constexpr void md5_read(std::string_view bytes, std::size_t block,
+                                            std::uint32_t* words, std::size_t stride) noexcept {
+  std::size_t at = 64 * block;
+  std::size_t word = 0;
+  for (; word < 16 && at + 4 <= bytes.size(); ++word, at += 4)
+    words[word * stride] = load32(bytes.data() + at);
+  if (word < 16 && at <= bytes.size()) {
+    std::uint64_t last = 0x80;
+    if (bytes.size() >= 4) {
+      last = (last << 32 | load32(bytes.data() + bytes.size() - 4)) >> 8 * (4 - bytes.size() % 4);
+    } else {
+      for (std::size_t i = bytes.size(); i-- > 0;) last = last << 8 | load8(bytes.data() + i);
+    }
+    words[word * stride] = static_cast<std::uint32_t>(last);
+  }
+  if (block + 1 != md5_blocks(bytes.size())) return;
+  words[14 * stride] = static_cast<std::uint32_t>(bytes.size() << 3);
+  words[15 * stride] = static_cast<std::uint32_t>(std::uint64_t{bytes.size()} >> 29);
 }
 
 }  // namespace detail
 
 /// MD5 of the bytes. O(bytes), no allocation; also while compiling.
 constexpr md5_digest md5(std::string_view bytes) noexcept {
-  md5_digest digest = detail::md5_start;
-  char const* p = bytes.data();
-  std::size_t left = bytes.size();
-  for (; left >= 64; left -= 64, p += 64) detail::md5_block(digest, p);
-
-  // The end, a one bit, zeros, and the number of bits in eight bytes: one block or two.
-  char last[128] = {};
-  for (std::size_t i = 0; i < left; ++i) last[i] = p[i];
-  last[left] = static_cast<char>(0x80);
-  std::size_t const size = left < 56 ? 64 : 128;
-  std::uint64_t const bits = std::uint64_t{bytes.size()} * 8;
-  for (std::size_t i = 0; i < 8; ++i) last[size - 8 + i] = static_cast<char>(bits >> 8 * i);
-  detail::md5_block(digest, last);
-  if (size == 128) detail::md5_block(digest, last + 64);
-  return digest;
+  using detail::md5_start;
+  std::uint32_t digest[4] = {md5_start[0], md5_start[1], md5_start[2], md5_start[3]};
+  for (std::size_t block = 0; block < detail::md5_blocks(bytes.size()); ++block) {
+    std::uint32_t words[16] = {};
+    detail::md5_read(bytes, block, words, 1);
+    detail::md5_steps(digest, words, std::make_integer_sequence<unsigned, 64>{});
+  }
+  return {digest[0], digest[1], digest[2], digest[3]};
 }
 
 }  // namespace synod::inline SYNOD_ABI

@@ -13,6 +13,7 @@
 #include <string_view>
 
 #include "synod/base/abi.hpp"
+#include "synod/base/compiler.hpp"
 #include "synod/base/result.hpp"
 #include "synod/hash/xxh3.hpp"
 #include "synod/ring/bucket_placement.hpp"
@@ -109,11 +110,8 @@ class basic_anchor : public detail::placement_base<basic_anchor<Hash, Name>, Has
 
   /// Index of the node that a hash belongs to, or `no_node`. Expected 1 + ln(buckets / nodes)
   /// steps.
-  std::uint32_t owner_index_of(std::uint64_t hash) const noexcept {
-    if (table_.whole()) [[likely]]
-      return table_.first_draw()(hash);
-    auto const view = table_.view();
-    return view.count == 0 ? no_node : view.find_node(hash);
+  SYNOD_ALWAYS_INLINE std::uint32_t owner_index_of(std::uint64_t hash) const noexcept {
+    return table_.find_node(hash);
   }
 
   /// The nodes for a hash, the owner first.

@@ -5,6 +5,7 @@
 #include <cstdint>
 
 #include "synod/base/abi.hpp"
+#include "synod/base/compiler.hpp"
 #include "synod/base/detail/uint128.hpp"
 #include "synod/base/random.hpp"
 
@@ -27,6 +28,19 @@ inline constexpr std::uint64_t chain_increment = 0xd1b54a32d192ed03;
 /// The i-th of the hashes that follow from one; the 0-th is itself.
 constexpr std::uint64_t chained_hash(std::uint64_t hash, std::uint64_t i) noexcept {
   return i == 0 ? hash : mix64(hash + i * chain_increment);
+}
+
+/// `x < limit ? a : b` without a branch, for comparisons that the CPU cannot predict.
+template <class Unsigned>
+SYNOD_ALWAYS_INLINE constexpr Unsigned if_below(Unsigned x, Unsigned limit, Unsigned a,
+                                                Unsigned b) noexcept {
+#if defined(SYNOD_X86_MOVE_IF_BELOW)
+  if (!SYNOD_STD(is_constant_evaluated)()) {
+    SYNOD_X86_MOVE_IF_BELOW(x, limit, a, b);
+    return b;
+  }
+#endif
+  return x < limit ? a : b;
 }
 
 /// A number below n from 64 random bits, by the high half of their product.

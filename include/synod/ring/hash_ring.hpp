@@ -139,8 +139,7 @@ class basic_hash_ring : public detail::placement_base<basic_hash_ring<Hash, Name
   }
 
   /// The owners of many hashes: the first `hashes.size()` elements of `out`, which has as many at
-  /// least. Faster than one by one: memory is read ahead, and where the machine has AVX2, that is
-  /// used.
+  /// least. Faster than one by one: memory is read ahead.
   void owners_of(std::span<std::uint64_t const> hashes, std::span<std::uint32_t> out,
                  std::source_location by = std::source_location::current()) const noexcept {
     SYNOD_EXPECTS_OF(by, out.size() >= hashes.size(),

@@ -21,48 +21,60 @@ namespace synod::inline SYNOD_ABI {
 
 namespace detail {
 inline constexpr std::uint64_t jump_multiplier = 2862933555777941757u;
-}
+
+/// The paper rounds the quotient and the product to double, one by one. Here the product is one of
+/// integers, which is sooner there, unless it is so near to a whole number that rounding
+/// decides.
+struct jump_walk {
+  std::uint64_t state;
+  std::uint64_t limit;  // 0 once the walk has ended
+  std::uint64_t bucket = 0;
+  std::uint64_t next = whole(draw(0x1p31));
+
+  /// Moves to `next` if that is below the limit. `most` is at least the bucket that it moves to.
+  SYNOD_ALWAYS_INLINE constexpr void step(std::uint64_t most) noexcept {
+    bucket = if_below(next, limit, next, bucket);
+    limit = if_below<std::uint64_t>(next, limit, limit, 0);
+    double part = draw(0x1p62);
+    // In units of 2^-64, and too small by less than its first factor, as `part` loses its fraction.
+    uint128 const product = static_cast<uint128>((next + 1) << 33) * whole(part);
+    next = static_cast<std::uint64_t>(product >> 64);
+    constexpr std::uint64_t rounding = 1024;  // at most: 2^31 in 53 bits, in units of 2^-31
+    if ((static_cast<std::uint64_t>(product) >> 33) + (most + rounding) >= max_buckets)
+        [[unlikely]] {
+#if defined(__FAST_MATH__)  // which would multiply first and divide then
+      if (!SYNOD_STD(is_constant_evaluated)()) part = rounded(part);
+#endif
+      next = whole(ieee_product(static_cast<std::uint32_t>(bucket) + 1.0, part * 0x1p-31));
+    }
+  }
+
+  // `power` over a random number from 1 to 2^31. Signed numbers are converted faster.
+  constexpr double draw(double power) noexcept {
+    state = state * jump_multiplier + 1;
+    return ieee_quotient(power, static_cast<double>(static_cast<std::int64_t>((state >> 33) + 1)));
+  }
+  static constexpr std::uint64_t whole(double x) noexcept {
+    return static_cast<std::uint64_t>(static_cast<std::int64_t>(x));
+  }
+};
+}  // namespace detail
 
 /// The bucket of a hash among `buckets`, by the function of the paper, to the bit: with a bucket
 /// more, a hash stays or goes to the new one. 1 to `max_buckets`; anything else (0, or what was
 /// negative) is a contract violation. O(log buckets), no memory.
-///
-/// The paper rounds the quotient and the product to double, one by one. Here the product is one of
-/// integers, which is sooner there, unless it is so near to a whole number that rounding
-/// decides.
 constexpr std::uint32_t jump_bucket(
     std::uint64_t hash, std::uint32_t buckets,
     std::source_location by = std::source_location::current()) noexcept {
   SYNOD_EXPECTS_OF(by, buckets - 1 < max_buckets, "jump: no buckets, or more than 2^31 - 1");
-  using wide = detail::uint128;
-  // `power` over a random number from 1 to 2^31. Signed numbers are converted faster.
-  auto const draw = [&hash](double power) {
-    hash = hash * detail::jump_multiplier + 1;
-    return detail::ieee_quotient(power,
-                                 static_cast<double>(static_cast<std::int64_t>((hash >> 33) + 1)));
-  };
-  auto const whole = [](double x) {
-    return static_cast<std::uint64_t>(static_cast<std::int64_t>(x));
-  };
-  std::uint32_t bucket = 0;
-  std::uint64_t next = whole(draw(0x1p31));
-  while (SYNOD_MUTANT(jump_goes_too_far, next < buckets, next < std::uint64_t{buckets} + 1)) {
-    bucket = static_cast<std::uint32_t>(next);
-    double part = draw(0x1p62);
-    // In units of 2^-64, and too small by less than `times`, as the fraction of `part` is missing.
-    std::uint64_t const times = (std::uint64_t{bucket} + 1) << 33;
-    wide const product = static_cast<wide>(times) * whole(part);
-    next = static_cast<std::uint64_t>(product >> 64);
-    std::uint64_t const to_next_whole = ~static_cast<std::uint64_t>(product);
-    constexpr std::uint64_t rounding = std::uint64_t{1} << 43;  // at most: 2^31 in 53 bits
-    if (to_next_whole < times + rounding) [[unlikely]] {
-#if defined(__FAST_MATH__)  // which would multiply first and divide then
-      if (!SYNOD_STD(is_constant_evaluated)()) part = detail::rounded(part);
-#endif
-      next = whole(detail::ieee_product(bucket + 1.0, part * 0x1p-31));
-    }
-  }
-  return bucket;
+  detail::jump_walk walk{hash,
+                         SYNOD_MUTANT(jump_goes_too_far, buckets, std::uint64_t{buckets} + 1)};
+  // Nine in ten keys need no more steps than these. Idling through the rest of them is cheaper than
+  // a branch that the CPU cannot predict, unless `buckets` is too loose a bound for rounding.
+  int const bits = 64 - SYNOD_COUNTL_ZERO64(buckets);
+  for (int steps = bits < 27 ? bits * 7 / 8 + 1 : 0; steps > 0; --steps) walk.step(buckets);
+  while (walk.next < walk.limit) walk.step(walk.next);
+  return static_cast<std::uint32_t>(walk.bucket);
 }
 
 namespace detail {

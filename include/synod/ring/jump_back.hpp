@@ -2,6 +2,7 @@
 // JumpBackHash (Ertl 2024, arXiv 2403.18682): jump hashing in constant time, in integers.
 #pragma once
 
+#include <array>
 #include <bit>
 #include <cstdint>
 #include <source_location>
@@ -21,44 +22,36 @@ namespace synod::inline SYNOD_ABI {
 
 namespace detail {
 
-/// `first ? a : b`, which compilers make a branch of; here nobody foresees which way it goes.
-constexpr std::uint32_t either(bool first, std::uint32_t a, std::uint32_t b) noexcept {
-  return b ^ ((a ^ b) & (0u - static_cast<std::uint32_t>(first)));
+/// For a 32-bit number in 64 bits, BSR gives 0 to 31 and LZCNT gives 32 to 64.
+inline constexpr auto bits_below_position = [] {
+  std::array<std::uint32_t, 65> table{};
+  for (unsigned bit = 0; bit < 32; ++bit) table[bit] = table[63 - bit] = (1U << bit) - 1;
+  return table;
+}();
+
+/// The bits below the highest set bit; 0 for 0.
+SYNOD_ALWAYS_INLINE constexpr std::uint32_t bits_below_highest(std::uint32_t x) noexcept {
+#if defined(SYNOD_X86_LZCNT_OR_BSR)
+  if (!SYNOD_STD(is_constant_evaluated)()) {
+    std::uint64_t position = x;
+    SYNOD_X86_LZCNT_OR_BSR(position);
+    return bits_below_position[position];
+  }
+#endif
+  return 0x7fffffffU >> std::countl_zero(x | 1);
 }
 
 /// JumpBackHash splits the buckets into 0 and the ranges [2^k, 2^(k+1)). `ranges`, the exclusive or
-/// of both halves of `random` as far as there are buckets, names those in which one is proposed.
-/// These are the bits of the proposal in the highest: from the lower half of `random` if the number
-/// of set bits is even, from the upper if it is odd.
-constexpr std::uint32_t jump_back_bits(std::uint64_t random, std::uint32_t ranges) noexcept {
-  return static_cast<std::uint32_t>(random >> (static_cast<unsigned>(SYNOD_PARITY32(ranges)) << 5));
+/// of both halves of the first draw as far as there are buckets, names those in which one is
+/// proposed. The proposal in the highest has its low bits from the lower half if the number of set
+/// bits is even, and from the upper if it is odd. This is the other half, from which the proposal
+/// in one range more has them.
+constexpr std::uint32_t jump_back_other_half(std::uint64_t draw, std::uint32_t ranges) noexcept {
+  return static_cast<std::uint32_t>(SYNOD_PARITY32(ranges) != 0 ? draw : draw >> 32);
 }
 /// The proposal that counts, that of the highest range; 0 without one.
-constexpr std::uint32_t jump_back_proposal(std::uint64_t random, std::uint32_t ranges) noexcept {
-  if (ranges == 0) return 0;
-  std::uint32_t const begin = 0x80000000u >> std::countl_zero(ranges);
-  return begin | (jump_back_bits(random, ranges) & (begin - 1));
-}
-
-/// The bucket where the last range may propose one beyond the end: then one draws on, until one is
-/// before the end. If that is before the last range too, the proposal of the next lower range
-/// stands. The first of these draws is made for all, and no branch goes now this way, now that.
-SYNOD_NOINLINE constexpr std::uint32_t jump_back_draws(splitmix64 draw, std::uint64_t first,
-                                                       std::uint32_t ranges, std::uint32_t all,
-                                                       std::uint32_t buckets) noexcept {
-  std::uint32_t const below = all >> 1;
-  std::uint32_t const proposed = (ranges & ~below) | (jump_back_bits(first, ranges) & below);
-  std::uint32_t const lower = jump_back_proposal(first, ranges & below);
-  for (;;) {
-    std::uint64_t const more = draw();
-    auto const low = static_cast<std::uint32_t>(more) & all;
-    auto const high = static_cast<std::uint32_t>(more >> 32) & all;
-    std::uint32_t const drawn = low < buckets ? low : high;
-    std::uint32_t const found = either(proposed < buckets, proposed, drawn);
-    if (found < buckets) {
-      return SYNOD_MUTANT(jump_back_keeps_the_draw, either(found <= below, lower, found), found);
-    }
-  }
+constexpr std::uint32_t jump_back_proposal(std::uint32_t ranges, std::uint32_t other) noexcept {
+  return ranges ^ (other & bits_below_highest(ranges));
 }
 
 /// `jump_back_bucket` for one number of buckets and many hashes.
@@ -67,24 +60,40 @@ class jump_back_buckets {
   /// 1 to `max_buckets`; anything else (0, or what was negative) is a contract violation.
   constexpr explicit jump_back_buckets(
       std::uint32_t buckets, std::source_location by = std::source_location::current()) noexcept
-      : buckets_(buckets), all_(buckets == 1 ? 0 : 0xffffffffu >> std::countl_zero(buckets - 1)) {
+      : buckets_(buckets), all_(bits_below_highest(2 * buckets - 1)) {
     SYNOD_EXPECTS_OF(by, buckets - 1 < max_buckets, "jump_back: no buckets, or more than 2^31 - 1");
   }
 
-  constexpr std::uint32_t operator()(std::uint64_t hash) const noexcept {
-    splitmix64 draw{hash};
-    std::uint64_t const first = draw();
+  SYNOD_ALWAYS_INLINE constexpr std::uint32_t operator()(std::uint64_t hash) const noexcept {
+    splitmix64 random{hash};
+    std::uint64_t const first = random();
     std::uint32_t const ranges = static_cast<std::uint32_t>(first ^ (first >> 32)) & all_;
-    // Where the last range is at least half full, few proposals are beyond the end.
-    if (buckets_ - 1 >= all_ - all_ / 4) {
-      std::uint32_t const proposed = jump_back_proposal(first, ranges);
+    // Where few proposals are beyond the end, a branch costs less than a second draw for all.
+    if (buckets_ > all_ - all_ / 8) {
+      std::uint32_t const proposed =
+          jump_back_proposal(ranges, jump_back_other_half(first, ranges));
       if (proposed < buckets_) [[likely]]
         return proposed;
     }
-    return jump_back_draws(draw, first, ranges, all_, buckets_);
+    // A proposal beyond the end is drawn again. If it then falls before the last range, the
+    // proposal of the next lower range stands.
+    std::uint32_t const below = all_ >> 1;
+    std::uint32_t const other = jump_back_other_half(first, ranges & below);
+    std::uint32_t const lower = jump_back_proposal(ranges & below, other);
+    std::uint32_t found = (ranges & ~below) | (other & below);
+    do {
+      std::uint64_t const more = random();
+      found = first_inside(found, first_inside(static_cast<std::uint32_t>(more) & all_,
+                                               static_cast<std::uint32_t>(more >> 32) & all_));
+    } while (found >= buckets_);
+    return SYNOD_MUTANT(jump_back_keeps_the_draw, if_below(below, found, found, lower), found);
   }
 
  private:
+  constexpr std::uint32_t first_inside(std::uint32_t a, std::uint32_t b) const noexcept {
+    return if_below(a, buckets_, a, b);
+  }
+
   std::uint32_t buckets_;
   std::uint32_t all_;  // the bits that a bucket may have
 };

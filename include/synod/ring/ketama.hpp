@@ -16,6 +16,7 @@
 #include "synod/hash/one_at_a_time.hpp"
 #include "synod/hash/policy.hpp"
 #include "synod/ring/detail/ieee_double.hpp"
+#include "synod/ring/detail/md5_batch.hpp"
 #include "synod/ring/detail/node_table.hpp"
 #include "synod/ring/detail/shared_array.hpp"
 #include "synod/ring/layout_ring.hpp"
@@ -124,9 +125,11 @@ class ketama_layout {
     numbered_text text;
     if (!text.begin(name, separator)) return false;
     if constexpr (md5_keys) {
-      for (std::uint32_t i = 0; i < count / 4; ++i) {
-        for (std::uint32_t const word : md5(text.with(i))) *points++ = point(word);
-      }
+      md5_batch digests{[points](std::size_t i, md5_digest const& digest) {
+        for (std::size_t word = 0; word < 4; ++word) points[4 * i + word] = point(digest[word]);
+      }};
+      for (std::uint32_t i = 0; i < count / 4; ++i) digests.add(text.with(i));
+      digests.flush();
     } else {
       for (std::uint32_t i = 0; i < count; ++i) *points++ = point(one_at_a_time(text.with(i)));
     }

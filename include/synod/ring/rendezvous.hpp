@@ -53,7 +53,7 @@ class basic_rendezvous : public detail::remade_placement<basic_rendezvous<Hash, 
   /// Errors, with the index of the node in the list: none given (`empty`), a node without a name or
   /// with a weight that is not finite and above zero (`bad_input`), a name for the second time
   /// (`duplicate`), more than `max_ring_nodes` (`too_large`), no memory (`exhausted`).
-  /// O(n log n); 16 bytes a node besides the node itself, 8 where all weigh the same.
+  /// O(n log n); 20 bytes a node besides the node itself, 8 where all weigh the same.
   static result<basic_rendezvous> make(std::span<node const> nodes) noexcept {
     basic_rendezvous made;
     auto const wrong = made.nodes_.build(nodes, detail::node_order::by_name);
@@ -64,12 +64,13 @@ class basic_rendezvous : public detail::remade_placement<basic_rendezvous<Hash, 
 
   /// Index of the node that a hash belongs to, or `no_node`. O(nodes).
   std::uint32_t owner_index_of(std::uint64_t hash) const noexcept {
-    return this->empty() ? no_node : scores().nearest(hash);
+    return this->empty() ? no_node : scores_.nearest(hash);
   }
 
   /// All nodes by falling score, each once. O(nodes) for every four of them.
   detail::rendezvous_cursor candidates_of(std::uint64_t hash) const& noexcept {
-    return {scores(), hash};
+    if (this->empty()) return {};
+    return {scores_, hash};
   }
   void candidates_of(std::uint64_t) const&& = delete;
 
@@ -99,30 +100,45 @@ class basic_rendezvous : public detail::remade_placement<basic_rendezvous<Hash, 
   }
 
   bool prepare() noexcept {
+    using detail::rendezvous_nodes;
     auto const all = nodes();
-    hashes_ = detail::shared_array<std::uint64_t>::allocate(all.size());
+    std::size_t const padded = all.size() + rendezvous_nodes::padding;
+    hashes_ = detail::shared_array<std::uint64_t>::allocate(padded);
     if (!hashes_) return false;
-    for (std::size_t i = 0; i < all.size(); ++i) {
-      hashes_[i] = detail::hash_name<Hash>(all[i].name, 0);
-    }
-    std::transform(hashes_.data(), hashes_.data() + hashes_.size(), hashes_.data(),
-                   detail::begin_mix);
-    auto const differs = [&](node const& one) { return one.weight != all[0].weight; };
-    if (std::none_of(all.begin(), all.end(), differs)) return true;
-    per_weight_ = detail::shared_array<double>::allocate(all.size());
-    if (!per_weight_) return false;
-    for (std::size_t i = 0; i < all.size(); ++i)
-      per_weight_[i] = detail::ieee_quotient(1, all[i].weight);
-    return true;
-  }
+    for (std::size_t i = 0; i < padded; ++i)
+      hashes_[i] = i < all.size() ? detail::begin_mix(detail::hash_name<Hash>(all[i].name, 0)) : 0;
+    scores_.begun = hashes_.data();
+    scores_.count = static_cast<std::uint32_t>(all.size());
+    scores_.reach = rendezvous_nodes::expected_near * 0x1p31 / scores_.count;
 
-  detail::rendezvous_nodes scores() const noexcept {
-    return {hashes_.data(), per_weight_.data(), static_cast<std::uint32_t>(this->size())};
+    double lightest = all[0].weight;
+    double heaviest = lightest;
+    for (node const& one : all) {
+      lightest = one.weight < lightest ? one.weight : lightest;
+      heaviest = one.weight > heaviest ? one.weight : heaviest;
+    }
+    if (lightest == heaviest) return true;
+    per_weight_ = detail::shared_array<double>::allocate(all.size());
+    inverse_weights_ = detail::shared_array<float>::allocate(padded);
+    if (!per_weight_ || !inverse_weights_) return false;
+    for (std::size_t i = 0; i < padded; ++i) {
+      if (i < all.size()) per_weight_[i] = detail::ieee_quotient(1, all[i].weight);
+      double const inverse = i < all.size() ? heaviest / all[i].weight : 1;
+      constexpr float cap = rendezvous_nodes::max_inverse_weight;
+      inverse_weights_[i] = inverse < double{cap} ? static_cast<float>(inverse) : cap;
+    }
+    scores_.per_weight = per_weight_.data();
+    scores_.inverse_weights = inverse_weights_.data();
+    scores_.unit = lightest > 0x1p-800 && heaviest < 0x1p800 ? 0x1p27 / heaviest : 0;
+    scores_.reach = detail::weighted_reach(scores_);
+    return true;
   }
 
   detail::node_table<Name> nodes_;
   detail::shared_array<std::uint64_t> hashes_;  // begin_mix of them
   detail::shared_array<double> per_weight_;     // none: all nodes weigh the same
+  detail::shared_array<float> inverse_weights_;
+  detail::rendezvous_nodes scores_;  // refers to the arrays, and is stale after a move
 };
 
 using rendezvous = basic_rendezvous<>;

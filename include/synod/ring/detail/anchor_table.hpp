@@ -43,13 +43,9 @@ struct anchor_view {
   /// The working bucket of a hash; there is one. With `count / working` as a and draws as in the
   /// paper, 1 + ln a steps are expected.
   constexpr std::uint32_t find(std::uint64_t hash) const noexcept {
-    std::uint32_t const first = first_draw(hash);
-    return works(first) ? first : find_from(first, hash);
-  }
-  /// The index of its node.
-  constexpr std::uint32_t find_node(std::uint64_t hash) const noexcept {
-    std::uint32_t const first = first_draw(hash);
-    return buckets[works(first) ? first : find_from(first, hash)].link;
+    std::uint32_t const first =
+        anchored ? scaled_to(chained_hash(hash, 1), count) : bucket_of(hash);
+    return find_from(first, hash);
   }
 
   /// Who stood at place `at` when `left` buckets worked.
@@ -60,12 +56,8 @@ struct anchor_view {
 
   constexpr bool works(std::uint32_t bucket) const noexcept { return buckets[bucket].left == 0; }
 
- private:
-  constexpr std::uint32_t first_draw(std::uint64_t hash) const noexcept {
-    return anchored ? scaled_to(chained_hash(hash, 1), count) : bucket_of(hash);
-  }
-  SYNOD_NOINLINE constexpr std::uint32_t find_from(std::uint32_t removed,
-                                                   std::uint64_t hash) const noexcept {
+  /// `find` after its first draw.
+  constexpr std::uint32_t find_from(std::uint32_t removed, std::uint64_t hash) const noexcept {
     std::uint32_t at = removed;
     for (std::uint64_t i = 2; !works(at); ++i) {
       std::uint32_t const left = buckets[at].left;
@@ -179,11 +171,24 @@ class anchor_table {
 
   std::uint32_t working() const noexcept { return working_; }
   std::uint32_t count() const noexcept { return static_cast<std::uint32_t>(buckets_.size()); }
-  /// No fixed capacity and none removed: node i is in bucket i, and `first_draw` finds it.
-  bool whole() const noexcept { return whole_; }
   /// Node i is in bucket i, and any other buckets were removed from the last down.
   bool sequential() const noexcept { return sequential_; }
-  jump_back_buckets const& first_draw() const noexcept { return first_draw_; }
+  /// The index of a hash's node, or `no_node`. A `sequential` table need not be read for that.
+  SYNOD_ALWAYS_INLINE std::uint32_t find_node(std::uint64_t hash) const noexcept {
+    if (!buckets_) [[unlikely]]
+      return no_node;
+    std::uint32_t const first =
+        anchored_ ? scaled_to(chained_hash(hash, 1), count()) : first_draw_(hash);
+    if (!sequential_)
+      return buckets_[first].left == 0 ? buckets_[first].link : find_from(first, hash);
+    // Where many buckets are spare, a second draw for all keys costs less than a branch.
+    std::uint32_t const at =
+        has_many_spares_ ? if_below(first, working_, first, scaled_to(chained_hash(hash, 2), first))
+                         : first;
+    if (at < working_) [[likely]]
+      return at;
+    return find_from(first, hash);
+  }
   anchor_view view() const noexcept { return {buckets_.data(), count(), first_draw_, anchored_}; }
 
   friend bool operator==(anchor_table const& a, anchor_table const& b) noexcept {
@@ -197,6 +202,10 @@ class anchor_table {
   }
 
  private:
+  SYNOD_NOINLINE std::uint32_t find_from(std::uint32_t removed, std::uint64_t hash) const noexcept {
+    return buckets_[view().find_from(removed, hash)].link;
+  }
+
   bool copy(anchor_table const& now, std::uint32_t size) noexcept {
     buckets_ = shared_array<anchor_bucket>::allocate(size);
     if (!buckets_) return false;
@@ -220,6 +229,7 @@ class anchor_table {
     sequential_ = true;
     for (std::uint32_t i = working_; i < count() && sequential_; ++i)
       sequential_ = buckets_[i].left == i;
+    has_many_spares_ = working_ < count() - count() / 16;
     if (!anchored_) first_draw_ = jump_back_buckets{count()};
   }
 
@@ -227,8 +237,9 @@ class anchor_table {
   std::uint32_t working_ = 0;
   jump_back_buckets first_draw_{1};
   bool anchored_ = false;
-  bool whole_ = false;
+  bool whole_ = false;  // no fixed capacity and none removed
   bool sequential_ = false;
+  bool has_many_spares_ = false;
 };
 
 }  // namespace synod::inline SYNOD_ABI::detail

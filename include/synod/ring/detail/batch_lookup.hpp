@@ -18,9 +18,7 @@
 #include "synod/ring/anchor.hpp"
 #include "synod/ring/detail/any_placement.hpp"
 #include "synod/ring/detail/batch_buckets.hpp"
-#include "synod/ring/detail/batch_lanes.hpp"
-#include "synod/ring/detail/batch_md5.hpp"
-#include "synod/ring/detail/batch_rendezvous.hpp"
+#include "synod/ring/detail/md5_batch.hpp"
 #include "synod/ring/ketama.hpp"
 #include "synod/ring/rendezvous.hpp"
 
@@ -57,16 +55,34 @@ struct lookup_report {
                 "std::span<std::uint32_t>) const`");
 };
 
-/// Batched lookups on one code path. Callers have checked that `out` is large enough.
+/// Adds the bytes that `hash_key` hashes.
+template <hashable_key Key>
+void add_key(auto& digests, Key const& key) noexcept {
+  if constexpr (has_key_hook<Key>) {
+    add_key(digests, synod_key(key));
+  } else if constexpr (text_key<Key>) {
+    if constexpr (std::is_pointer_v<Key>) {
+      SYNOD_EXPECTS_OF(std::source_location{}, key != nullptr, "ring: the key is null");
+    }
+    digests.add(text_of_key(key));
+  } else if constexpr (bytes_key<Key>) {
+    std::span<std::byte const> const bytes = key;
+    digests.add({reinterpret_cast<char const*>(bytes.data()), bytes.size()});
+  } else {
+    auto value = static_cast<std::uint64_t>(key);
+    if constexpr (!SYNOD_LITTLE_ENDIAN) value = SYNOD_BYTESWAP64(value);
+    digests.add({reinterpret_cast<char const*>(&value), sizeof value});
+  }
+}
+
+/// Batched lookups. Callers have checked that `out` is large enough.
 struct batch_lookup {
   using hash_span = std::span<std::uint64_t const>;
-
-  batch_path path = best_batch_path();
 
   template <class Rule>
   void buckets(hash_span hashes, std::uint32_t count, std::uint32_t* out) const noexcept {
     for (std::size_t i = 0; i < hashes.size(); i += batch_block) {
-      block_buckets<Rule>(path, block_at(hashes, i), count, out + i);
+      block_buckets<Rule>(block_at(hashes, i), count, out + i);
     }
   }
 
@@ -96,28 +112,21 @@ struct batch_lookup {
     auto* const draw =
         view.anchored ? &block_buckets<anchored_draw> : &block_buckets<jump_back_rule>;
     for (std::size_t i = 0; i < hashes.size(); i += batch_block) {
-      draw(path, block_at(hashes, i), view.count, out + i);
+      draw(block_at(hashes, i), view.count, out + i);
       if (!from.table_.sequential()) {
         resolve_anchor_draws(view, block_at(hashes, i), out + i);
       } else if (from.size() != view.count) {
-        resolve_spare_draws(path, from.table_.working(), block_at(hashes, i), out + i);
+        resolve_spare_draws(from.table_.working(), block_at(hashes, i), out + i);
       }
     }
   }
 
-#if defined(SYNOD_X86)
   template <class Hash, class Name>
   void by_hash(basic_rendezvous<Hash, Name> const& from, hash_span hashes,
                std::uint32_t* out) const noexcept {
-    if (path != batch_path::vector || from.size() < 2) return one_by_one(from, hashes, out);
-    rendezvous_nodes const nodes = from.scores();
-    if (nodes.per_weight == nullptr) {
-      avx2::find_nearest<false>(nodes, hashes.data(), hashes.size(), out);
-    } else {
-      avx2::find_nearest<true>(nodes, hashes.data(), hashes.size(), out);
-    }
+    if (from.empty()) return one_by_one(from, hashes, out);
+    from.scores_.nearest(hashes.data(), hashes.size(), out);
   }
-#endif
 
   /// Looks up at most `Limit` keys and advances `next` past them. Returns their number.
   template <std::size_t Limit, class P, class Iterator, class Sentinel>
@@ -157,17 +166,14 @@ struct batch_lookup {
   std::size_t hash_keys(P const& from, Iterator& next, Sentinel const& end,
                         std::span<std::uint64_t> hashes) const {
     std::size_t count = 0;
-#if defined(SYNOD_X86)
     if constexpr (has_md5_keys<untyped_t<P>> &&
                   hashable_key<std::remove_cvref_t<decltype(*next)>>) {
-      if (path == batch_path::vector) {
-        avx2::ketama_hasher hasher;
-        for (; count < hashes.size() && next != end; ++next) hasher.add(*next, hashes[count++]);
-        hasher.flush();
-        return count;
-      }
+      md5_batch digests{
+          [hashes](std::size_t i, md5_digest const& digest) { hashes[i] = upper_half(digest[0]); }};
+      for (; count < hashes.size() && next != end; ++next, ++count) add_key(digests, *next);
+      digests.flush();
+      return count;
     }
-#endif
     for (; count < hashes.size() && next != end; ++next) {
       if constexpr (has_hash_of<P, std::remove_cvref_t<decltype(*next)>>) {
         hashes[count++] = from.hash_of(*next);

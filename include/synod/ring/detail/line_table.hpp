@@ -196,9 +196,6 @@ class line_table {
   bool slots_by_lines(std::uint64_t const* hashes, std::size_t count, std::size_t ahead,
                       std::uint32_t* out) const noexcept {
     if (!narrow_) return owners_in(wide_.data(), store_.bits(), hashes, count, ahead, out);
-#if defined(SYNOD_RING_LINE_BATCH_AVX2)
-    if (has_avx2()) return owners_in_avx2(narrow_.data(), store_.bits(), hashes, count, ahead, out);
-#endif
     return owners_in(narrow_.data(), store_.bits(), hashes, count, ahead, out);
   }
 

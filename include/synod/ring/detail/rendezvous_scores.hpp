@@ -7,13 +7,16 @@
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
+#include <initializer_list>
 #include <limits>
 
 #include "synod/base/abi.hpp"
+#include "synod/base/compiler.hpp"
 #include "synod/base/mutant.hpp"
 #include "synod/base/random.hpp"
 #include "synod/ring/detail/ieee_double.hpp"
 #include "synod/ring/detail/negative_log.hpp"
+#include "synod/ring/detail/rendezvous_estimates.hpp"
 #include "synod/ring/node.hpp"
 
 namespace synod::inline SYNOD_ABI::detail {
@@ -37,10 +40,14 @@ struct rendezvous_distance {
 constexpr std::uint64_t begin_mix(std::uint64_t x) noexcept { return x ^ (x >> 30); }
 
 /// The nodes as the scores see them, in order of their names.
-struct rendezvous_nodes {
-  std::uint64_t const* begun = nullptr;  // begin_mix of the hash of each
-  double const* per_weight = nullptr;    // 1 / weight; null where all nodes weigh the same
-  std::uint32_t count = 0;
+struct rendezvous_nodes : rendezvous_estimates {
+  double const* per_weight = nullptr;  // 1 / weight; null where all nodes weigh the same
+  /// The weighted distance of an estimate of 1; 0 if the weights are too extreme for estimates.
+  double unit = 1;
+  /// In units of estimates, a distance within which a hash has about `expected_near` nodes.
+  double reach = 0;
+
+  static constexpr double expected_near = 7;
 
   /// A random number of 53 bits for the hash and the node: u is 1 less (this + 1/2) / 2^53.
   constexpr std::uint64_t plain(std::uint64_t hash, std::uint32_t node) const noexcept {
@@ -57,12 +64,135 @@ struct rendezvous_nodes {
                         per_weight[node]);
   }
 
-  /// The nearest node; there is one. O(nodes), with one logarithm as a rule.
-  constexpr std::uint32_t nearest(std::uint64_t hash) const noexcept {
-    return per_weight == nullptr ? nearest_of_equals(hash) : nearest_by_weight(hash);
+  /// The nearest node; there is one. O(nodes).
+  std::uint32_t nearest(std::uint64_t hash) const noexcept {
+    lowest_estimates lowest{};
+    auto const rank = [&](auto isa) {
+      lowest = per_weight == nullptr ? rank_nodes<false>(isa, *this, begin_mix(hash))
+                                     : rank_nodes<true>(isa, *this, begin_mix(hash));
+    };
+    if (per_weight == nullptr && count < 8) return nearest_of_equals(hash);
+    return is_rankable() && run_kernel(rank) ? confirm(hash, lowest) : nearest_listed(hash);
+  }
+
+  /// `nearest` of each hash.
+  void nearest(std::uint64_t const* hashes, std::size_t size, std::uint32_t* out) const noexcept {
+    std::size_t done = 0;
+    auto const rank = [&](auto isa) {
+      for (; done + isa.width <= size; done += isa.width) {
+        lowest_estimates lowest[max_lanes];
+        per_weight == nullptr ? rank_nodes<false>(isa, *this, hashes + done, lowest)
+                              : rank_nodes<true>(isa, *this, hashes + done, lowest);
+        for (std::size_t i = 0; i < isa.width; ++i)
+          out[done + i] = confirm(hashes[done + i], lowest[i]);
+      }
+    };
+    if (is_rankable()) run_kernel(rank);
+    for (; done < size; ++done) out[done] = nearest(hashes[done]);
+  }
+
+  /// Writes the nearest nodes that are beyond `last`, if given, in order. Returns their number,
+  /// which may be anything from 1 to `most` if there are any.
+  std::uint32_t next_nearest(std::uint64_t hash, rendezvous_distance const* last,
+                             rendezvous_distance* out, std::uint32_t most) const noexcept {
+    std::uint32_t const found = next_listed(hash, last, out, most);
+    if (found != 0) return found;
+    shortlist all{*this, hash, last, {infinity, ~std::uint64_t{0}}, out, most};
+    for (std::uint32_t i = 0; i < count; ++i) all.offer(i);
+    return all.size;
+  }
+
+  constexpr bool is_beyond(std::uint64_t plain, std::uint32_t node,
+                           rendezvous_distance const& limit) const noexcept {
+    return per_weight == nullptr ? plain > limit.plain : at_least(plain, node) > limit.weighted;
   }
 
  private:
+  // No calls of std functions on doubles: the linker could pick a copy compiled for AVX.
+  static constexpr double infinity = std::numeric_limits<double>::infinity();
+
+  /// The nearest of the offered nodes that are between `last` and `limit`.
+  struct shortlist {
+    rendezvous_nodes const& nodes;
+    std::uint64_t hash;
+    rendezvous_distance const* last;
+    rendezvous_distance limit;
+    rendezvous_distance* kept;
+    std::uint32_t most;
+    std::uint32_t size = 0;
+
+    SYNOD_ALWAYS_INLINE void offer(std::uint32_t node) noexcept {
+      std::uint64_t const plain = nodes.plain(hash, node);
+      if (nodes.is_beyond(plain, node, limit)) return;
+      rendezvous_distance const one = nodes.distance(plain, node);
+      if (!(one < limit) || (last != nullptr && !(*last < one))) return;
+      std::uint32_t place = size == most ? most - 1 : size++;
+      for (; place > 0 && one < kept[place - 1]; --place) kept[place] = kept[place - 1];
+      kept[place] = one;
+      if (size == most) limit = kept[most - 1];
+    }
+  };
+
+  bool is_rankable() const noexcept { return count <= max_tagged && unit != 0; }
+
+  /// The node of the best estimate, if it is certainly nearer than the second best.
+  std::uint32_t confirm(std::uint64_t hash, lowest_estimates lowest) const noexcept {
+    std::uint32_t const node = static_cast<std::uint32_t>(lowest.best) & tag_mask;
+    std::uint64_t const above = (almost_mixed(begin_mix(hash), node) >> 33) + 1;
+    bool is_certain = false;
+    if (per_weight == nullptr) {
+      is_certain = static_cast<std::int64_t>(2 * above + error + max_tagged) + INT32_MIN <=
+                   std::int64_t{lowest.second};
+    } else {
+      // -ln(1 - x) <= x (1 - x/2) / (1 - x). The margins cover rounding and the tag.
+      auto const draw = static_cast<double>(static_cast<std::int64_t>(above));
+      double const x = draw * 0x1p-31;
+      double const upper = draw * (1 - x / 2) * double{inverse_weights[node]} * (1 + 0x1p-11);
+      is_certain = double{SYNOD_BIT_CAST(float, lowest.second)} * (1 - x) > upper &&
+                   inverse_weights[node] < max_inverse_weight;
+    }
+    if (SYNOD_MUTANT(rendezvous_trusts_estimates, is_certain, true)) [[likely]]
+      return node;
+    return nearest_listed(hash);
+  }
+
+  SYNOD_NOINLINE std::uint32_t nearest_listed(std::uint64_t hash) const noexcept {
+    rendezvous_distance found;
+    if (next_listed(hash, nullptr, &found, 1) != 0) return found.node;
+    return per_weight == nullptr ? nearest_of_equals(hash) : nearest_by_weight(hash);
+  }
+
+  /// `next_nearest` among the nodes within `reach` of `last`. May find none.
+  std::uint32_t next_listed(std::uint64_t hash, rendezvous_distance const* last,
+                            rendezvous_distance* out, std::uint32_t most) const noexcept {
+    if (unit == 0 || count < 2 * expected_near) return 0;
+    shortlist near{*this, hash, last, {}, out, most};
+    std::int32_t limit = 0;
+    if (per_weight == nullptr) {
+      std::uint64_t const bound =
+          static_cast<std::uint64_t>(reach) + (last != nullptr ? last->plain >> 22 : 0);
+      if (2 * bound + error > UINT32_MAX) return 0;
+      near.limit = {0, bound << 22, 0};
+      limit = static_cast<std::int32_t>(static_cast<std::uint32_t>(2 * bound + bias));
+    } else {
+      double const bound = reach + (last != nullptr ? last->weighted / unit : 0);
+      if (!(bound < double{max_inverse_weight})) return 0;
+      near.limit = {bound * unit, 0, 0};
+      limit = SYNOD_BIT_CAST(std::int32_t, static_cast<float>(bound * (1 + 0x1p-16)));
+    }
+    run_kernel([&](auto isa) {
+      std::uint32_t listed[max_listed];
+      for (std::uint32_t first = 0; first < count; first += max_listed) {
+        std::uint32_t const size =
+            per_weight == nullptr
+                ? list_nodes<false>(isa, *this, begin_mix(hash), first, limit, listed)
+                : list_nodes<true>(isa, *this, begin_mix(hash), first, limit, listed);
+        for (std::uint32_t i = 0; i < size; ++i) near.offer(listed[i]);
+      }
+    });
+    return near.size;
+  }
+
   /// `mix64(hash ^ name's hash)` but for its last step, which leaves the upper 31 bits as they are.
   constexpr std::uint64_t almost_mixed(std::uint64_t begun_hash,
                                        std::uint32_t node) const noexcept {
@@ -99,8 +229,6 @@ struct rendezvous_nodes {
   }
 
   constexpr std::uint32_t nearest_by_weight(std::uint64_t hash) const noexcept {
-    // No calls of std functions on doubles: the linker could pick a copy compiled for AVX.
-    constexpr double infinity = std::numeric_limits<double>::infinity();
     double best = infinity;
     double second = best;
     std::uint32_t at = 0;
@@ -124,33 +252,48 @@ struct rendezvous_nodes {
   }
 };
 
+/// `reach` for nodes with weights, by bisection of its exponent. Its value affects only speed.
+inline double weighted_reach(rendezvous_nodes const& nodes) noexcept {
+  float reach = 1;
+  for (float const factor : {0x1p64F, 0x1p32F, 0x1p16F, 0x1p8F, 0x1p4F, 4.0F, 2.0F, 1.4F, 1.2F}) {
+    float const further = reach * factor * 0x1p-31F;
+    float near = 0;
+    for (std::uint32_t i = 0; i < nodes.count; ++i)
+      near += further / (further + nodes.inverse_weights[i]);
+    if (double{near} < rendezvous_nodes::expected_near && reach < 0x1p100F / factor)
+      reach *= factor;
+  }
+  return double{reach};
+}
+
 /// All nodes, the nearest first, each once. It looks four ahead: O(nodes) for every four.
 class rendezvous_cursor {
  public:
-  constexpr rendezvous_cursor() = default;
-  constexpr rendezvous_cursor(rendezvous_nodes const& nodes, std::uint64_t hash) noexcept
-      : nodes_(nodes), hash_(hash) {
-    look_ahead([](rendezvous_distance const&) { return true; });
+  rendezvous_cursor() = default;
+  rendezvous_cursor(rendezvous_nodes const& nodes, std::uint64_t hash) noexcept
+      : nodes_(nodes), hash_(hash), left_(nodes.count) {
+    found_ = nodes_.next_nearest(hash_, nullptr, ahead_, most_ahead);
   }
 
-  constexpr bool done() const noexcept { return at_ == found_; }
-  constexpr std::uint32_t node() const noexcept { return ahead_[at_].node; }
-  constexpr void advance() noexcept {
-    if (++at_ < most_ahead) return;
-    rendezvous_distance const last = ahead_[most_ahead - 1];
-    look_ahead([last](rendezvous_distance const& one) { return last < one; });
+  bool done() const noexcept { return left_ == 0; }
+  std::uint32_t node() const noexcept { return ahead_[at_].node; }
+  void advance() noexcept {
+    if (--left_ == 0 || ++at_ < found_) return;
+    rendezvous_distance const last = ahead_[found_ - 1];
+    found_ = nodes_.next_nearest(hash_, &last, ahead_, most_ahead);
+    at_ = 0;
   }
 
   /// For a new cursor: the nearest node that `accepts`, or `no_node`. O(nodes) in all.
   template <class Accepts>
-  constexpr std::uint32_t first_accepted(Accepts accepts) const {
+  std::uint32_t first_accepted(Accepts accepts) const {
     for (std::uint32_t i = 0; i < found_; ++i) {
       if (accepts(ahead_[i].node)) return ahead_[i].node;
     }
     rendezvous_distance best;
     for (std::uint32_t i = 0; i < nodes_.count; ++i) {
       std::uint64_t const plain = nodes_.plain(hash_, i);
-      if (best.node != no_node && is_beyond(plain, i, best)) continue;
+      if (best.node != no_node && nodes_.is_beyond(plain, i, best)) continue;
       if (!accepts(i)) continue;
       rendezvous_distance const one = nodes_.distance(plain, i);
       if (best.node == no_node || one < best) best = one;
@@ -161,32 +304,12 @@ class rendezvous_cursor {
  private:
   static constexpr std::uint32_t most_ahead = 4;
 
-  template <class Wanted>
-  constexpr void look_ahead(Wanted wanted) noexcept {
-    at_ = found_ = 0;
-    for (std::uint32_t i = 0; i < nodes_.count; ++i) {
-      std::uint64_t const plain = nodes_.plain(hash_, i);
-      bool const full = found_ == most_ahead;
-      if (full && is_beyond(plain, i, ahead_[most_ahead - 1])) continue;
-      rendezvous_distance const one = nodes_.distance(plain, i);
-      if (!wanted(one) || (full && !(one < ahead_[most_ahead - 1]))) continue;
-      std::uint32_t place = full ? most_ahead - 1 : found_++;
-      for (; place > 0 && one < ahead_[place - 1]; --place) ahead_[place] = ahead_[place - 1];
-      ahead_[place] = one;
-    }
-  }
-
-  constexpr bool is_beyond(std::uint64_t plain, std::uint32_t node,
-                           rendezvous_distance const& limit) const noexcept {
-    return nodes_.per_weight == nullptr ? plain > limit.plain
-                                        : nodes_.at_least(plain, node) > limit.weighted;
-  }
-
   rendezvous_nodes nodes_;
   std::uint64_t hash_ = 0;
   rendezvous_distance ahead_[most_ahead];
   std::uint32_t found_ = 0;
   std::uint32_t at_ = 0;
+  std::uint32_t left_ = 0;  // including the current node
 };
 
 }  // namespace synod::inline SYNOD_ABI::detail

@@ -5,7 +5,6 @@
 #include <bit>
 #include <cstddef>
 #include <cstdint>
-#include <cstring>
 
 #include "synod/base/abi.hpp"
 #include "synod/base/compiler.hpp"
@@ -13,6 +12,7 @@
 #include "synod/base/random.hpp"
 #include "synod/ring/detail/flat_points.hpp"
 #include "synod/ring/detail/shared_array.hpp"
+#include "synod/ring/detail/vector_path.hpp"
 
 namespace synod::inline SYNOD_ABI::detail {
 
@@ -45,21 +45,17 @@ class sight {
   }
 
   constexpr bool sees(point_mark mark) const noexcept {
-    auto x = static_cast<std::uint16_t>((mark.low ^ shift_) * std::uint32_t{low_} +
-                                        mark.high * std::uint32_t{high_});
-    x = static_cast<std::uint16_t>(x ^ x >> 8);
-    return static_cast<std::uint16_t>(x * std::uint32_t{last_}) >> unseen_bits == 0;
+    std::uint32_t x = mark.low;
+    scramble(x, std::uint32_t{mark.high});
+    return x == 0;
   }
-#if defined(SYNOD_VECTOR)
-  /// Halves of eight marks at once.
-  using halves SYNOD_VECTOR(16) = std::uint16_t;
-  /// All ones where a mark is seen, else 0.
-  halves seen(halves low, halves high) const noexcept {
-    halves x = (low ^ shift_) * low_ + high * high_;
-    x = (x ^ (x >> 8)) * last_;
-    return static_cast<halves>((x >> unseen_bits) == 0);
+  /// Turns the low half of a mark into 0 if it is seen. `Halves` may be a vector of 16-bit lanes.
+  template <class Halves>
+  SYNOD_ALWAYS_INLINE constexpr void scramble(Halves& low, Halves const& high) const noexcept {
+    constexpr std::uint16_t all = 0xffff;
+    low = ((low ^ shift_) * low_ + high * high_) & all;
+    low = (((low ^ (low >> 8)) * last_) & all) >> unseen_bits;
   }
-#endif
 
  private:
   static constexpr int unseen_bits = 16 - std::countr_zero(OneIn);
@@ -69,6 +65,22 @@ class sight {
   std::uint16_t high_ = 1;
   std::uint16_t last_ = 1;
 };
+
+}  // namespace synod::inline SYNOD_ABI::detail
+
+#define SYNOD_KERNELS "synod/ring/detail/thinning_lanes.inc"
+#include "synod/ring/detail/each_path.inc"
+
+namespace synod::inline SYNOD_ABI::detail {
+
+/// The first point from `at` on, before `end`, that is seen; else `end`.
+template <unsigned OneIn>
+std::uint32_t first_seen(sight<OneIn> eye, std::uint16_t const* low, std::uint16_t const* high,
+                         std::uint32_t at, std::uint32_t end) noexcept {
+  run_kernel([&](auto isa) { at = skip_unseen(isa, eye, low, high, at, end); });
+  while (at < end && !eye.sees({low[at], high[at]})) ++at;
+  return at;
+}
 
 /// The marks of points, in their order. 4 bytes a point.
 class point_marks {
@@ -89,32 +101,12 @@ class point_marks {
   std::uint16_t const* low() const noexcept { return low_.data(); }
   std::uint16_t const* high() const noexcept { return high_.data(); }
 
-  /// The first point from `at` on, before `end`, that is seen; else `end`.
   template <unsigned OneIn>
   std::uint32_t first_seen(sight<OneIn> eye, std::uint32_t at, std::uint32_t end) const noexcept {
-#if defined(SYNOD_VECTOR)
-    while (end - at >= 16 && !any_of_8(eye, at) && !any_of_8(eye, at + 8)) at += 16;
-#endif
-    while (at < end && !eye.sees({low_[at], high_[at]})) ++at;
-    return at;
+    return detail::first_seen(eye, low(), high(), at, end);
   }
 
  private:
-#if defined(SYNOD_VECTOR)
-  template <unsigned OneIn>
-  bool any_of_8(sight<OneIn> eye, std::size_t at) const noexcept {
-    typename sight<OneIn>::halves low, high;
-    std::memcpy(&low, low_.data() + at, sizeof low);
-    std::memcpy(&high, high_.data() + at, sizeof high);
-    auto const seen = std::bit_cast<both>(eye.seen(low, high));
-    return (seen.first | seen.second) != 0;
-  }
-  struct both {
-    std::uint64_t first;
-    std::uint64_t second;
-  };
-#endif
-
   shared_array<std::uint16_t> low_;
   shared_array<std::uint16_t> high_;
 };
@@ -151,7 +143,15 @@ class thinned_cursor {
   }
   void find() noexcept {
     for (;;) {
-      while (left_ > 0 && eye_.sees({low_[at_], high_[at_]}) != seen_) pass();
+      while (left_ > 0 && eye_.sees({low_[at_], high_[at_]}) != seen_) {
+        if (seen_) {  // on to the last of the unseen points in a row
+          std::uint32_t const end = left_ < count_ - at_ ? at_ + left_ : count_;
+          std::uint32_t const skipped = first_seen(eye_, low_, high_, at_, end) - 1 - at_;
+          at_ += skipped;
+          left_ -= skipped;
+        }
+        pass();
+      }
       if (left_ > 0 || !seen_) return;
       seen_ = false;
       at_ = first_;
