@@ -11,6 +11,7 @@ import sys
 from collections.abc import Iterator
 
 MINE = "synod"
+SINGLE_LOOKUPS = (("rendezvous", 4.0), ("ketama", 2.0), ("jump_back", 1.3), ("anchor", 1.3), ("jump", 2.0))
 Times = dict[str, float]  # nanoseconds by package
 
 
@@ -59,12 +60,13 @@ def targets(what: str, times: Times) -> Iterator[tuple[str, Times, float | None]
     """The comparisons for one family and count: our row, its rivals, and the required ratio, if any."""
     rivals = {package: time for package, time in times.items() if not package.startswith(MINE)}
     if what.startswith("log/"):
-        best, ratio = ("omnipaxos", 1.8) if what.endswith(":1") else ("omnipaxos_full_batches", 1.3)
+        best, ratio = ("omnipaxos", 2.0) if what.endswith(":1") else ("omnipaxos_full_batches", 1.3)
         yield MINE, {best: rivals[best]} if best in rivals else {}, ratio
         yield "synod_full_batches", rivals, None
         yield "synod_core", rivals, None
     elif what.startswith("owner") and rivals != times:
-        yield "synod_batched", rivals, 3
+        yield MINE, rivals, next((ratio for family, ratio in SINGLE_LOOKUPS if family in what), None)
+        yield "synod_batched", rivals, 5
 
 
 def comparison(mine: float | None, rivals: Times, target: float | None) -> str:

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: BSL-1.0
 // Batched lookup for every placement. The results equal those of single lookups on every platform.
-// On x86-64, AVX2 is selected at run time. Lazy views are in synod/ring/batch_view.hpp.
+// Lazy views are in synod/ring/batch_view.hpp.
 #pragma once
 
 #include "synod/base/detail/suspend_macros.inc"

@@ -138,14 +138,14 @@ struct rendezvous_nodes : rendezvous_estimates {
   /// The node of the best estimate, if it is certainly nearer than the second best.
   std::uint32_t confirm(std::uint64_t hash, lowest_estimates lowest) const noexcept {
     std::uint32_t const node = static_cast<std::uint32_t>(lowest.best) & tag_mask;
-    std::uint64_t const above = (almost_mixed(begin_mix(hash), node) >> 33) + 1;
     bool is_certain = false;
     if (per_weight == nullptr) {
-      is_certain = static_cast<std::int64_t>(2 * above + error + max_tagged) + INT32_MIN <=
-                   std::int64_t{lowest.second};
+      // An estimate exceeds x by less than the margin. One that wrapped around is below it.
+      constexpr std::int64_t margin = error + max_tagged + 2;
+      is_certain = lowest.best > INT32_MIN + margin && lowest.best + margin < lowest.second;
     } else {
       // -ln(1 - x) <= x (1 - x/2) / (1 - x). The margins cover rounding and the tag.
-      auto const draw = static_cast<double>(static_cast<std::int64_t>(above));
+      auto const draw = static_cast<double>(static_cast<std::int64_t>(plain(hash, node) >> 22) + 1);
       double const x = draw * 0x1p-31;
       double const upper = draw * (1 - x / 2) * double{inverse_weights[node]} * (1 + 0x1p-11);
       is_certain = double{SYNOD_BIT_CAST(float, lowest.second)} * (1 - x) > upper &&
