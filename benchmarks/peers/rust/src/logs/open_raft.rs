@@ -3,76 +3,68 @@
 //! The crate has no storage, so the log is a `VecDeque`; an RPC is a direct call.
 
 use super::{Command, Log, Machine, NODES};
-use openraft::error::{Infallible, InstallSnapshotError, RPCError, RaftError};
+use futures_util::{Stream, TryStreamExt};
+use openraft::errors::{RPCError, ReplicationClosed, StreamingError};
 use openraft::network::RPCOption;
-use openraft::raft::responder::Responder;
 use openraft::raft::{
-    AppendEntriesRequest, AppendEntriesResponse, ClientWriteResult, InstallSnapshotRequest,
-    InstallSnapshotResponse, VoteRequest, VoteResponse,
+    AppendEntriesRequest, AppendResult, SnapshotResponse, VoteRequest, VoteResponse,
 };
-use openraft::storage::{LogFlushed, RaftLogStorage, RaftStateMachine};
+use openraft::storage::{EntryResponder, IOFlushed, RaftLogStorage, RaftStateMachine};
+use openraft::type_config::alias::{
+    EntryOf, LogIdOf, SnapshotMetaOf, SnapshotOf, StoredMembershipOf, VoteOf,
+};
 use openraft::{
-    Config, EmptyNode, Entry, EntryPayload, LogId, LogState, Raft, RaftLogReader, RaftNetwork,
-    RaftNetworkFactory, RaftSnapshotBuilder, ServerState, Snapshot, SnapshotMeta, SnapshotPolicy,
-    StorageError, StoredMembership, Vote,
+    Config, EmptyNode, EntryPayload, LogState, Raft, RaftLogReader, RaftNetworkFactory,
+    RaftNetworkV2, RaftSnapshotBuilder, ServerState, SnapshotPolicy,
 };
 use std::cell::{Cell, OnceCell, RefCell};
 use std::collections::{BTreeSet, VecDeque};
 use std::future::Future;
-use std::io::Cursor;
 use std::ops::{Bound, RangeBounds};
 use std::rc::Rc;
 use std::sync::Arc;
 use std::time::Duration;
+use std::{fmt, io};
 use tokio::runtime::{Builder, Runtime};
 use tokio::sync::Notify;
 use tokio::task::LocalSet;
 
-#[derive(Clone, Copy, Debug, Default, Eq, Ord, PartialEq, PartialOrd)]
-struct Types;
+openraft::declare_raft_types!(
+    Types:
+        D = Command,
+        R = (),
+        Node = EmptyNode,
+        LeaderId = openraft::impls::leader_id_std::LeaderId<u64, u64>,
+);
 
-impl openraft::RaftTypeConfig for Types {
-    type D = Command;
-    type R = ();
-    type NodeId = u64;
-    type Node = EmptyNode;
-    type Entry = Entry<Types>;
-    type SnapshotData = Image;
-    type AsyncRuntime = openraft::TokioRuntime;
-    type Responder = NoReply;
-}
-
-type Image = Cursor<Vec<u8>>;
-type Members = StoredMembership<u64, EmptyNode>;
-type Stored<T> = Result<T, StorageError<u64>>;
-type Reply<T, E = Infallible> = Result<T, RPCError<u64, EmptyNode, RaftError<u64, E>>>;
+type Image = Vec<u8>;
+type Entry = EntryOf<Types>;
+type LogId = LogIdOf<Types>;
+type Vote = VoteOf<Types>;
+type Snapshot = SnapshotOf<Types, Image>;
+type Members = StoredMembershipOf<Types>;
+type Node = Raft<Types, Store>;
+type Stored<T> = io::Result<T>;
+type Reply<T> = Result<T, RPCError<Types>>;
 
 const PATIENCE: Duration = Duration::from_secs(60);
 const NO_LAG: &str = "no follower falls behind the leader's log";
 
-struct NoReply;
-
-impl Responder<Types> for NoReply {
-    type Receiver = ();
-
-    fn from_app_data(command: Command) -> (Command, Self, ()) {
-        (command, NoReply, ())
-    }
-
-    fn send(self, result: ClientWriteResult<Types>) {
-        assert!(result.is_ok(), "openraft rejected a command");
+impl fmt::Display for Command {
+    fn fmt(&self, out: &mut fmt::Formatter) -> fmt::Result {
+        write!(out, "{self:?}")
     }
 }
 
 #[derive(Default)]
 struct State {
-    entries: RefCell<VecDeque<Entry<Types>>>,
-    purged: Cell<Option<LogId<u64>>>,
-    vote: Cell<Option<Vote<u64>>>,
+    entries: RefCell<VecDeque<Entry>>,
+    purged: Cell<Option<LogId>>,
+    vote: Cell<Option<Vote>>,
     machine: Cell<Machine>,
-    applied: Cell<Option<LogId<u64>>>,
+    applied: Cell<Option<LogId>>,
     members: RefCell<Members>,
-    snapshot: RefCell<Option<Snapshot<Types>>>,
+    snapshot: RefCell<Option<Snapshot>>,
     progress: Notify,
 }
 
@@ -95,10 +87,11 @@ impl Store {
 }
 
 impl RaftLogReader<Types> for Store {
-    async fn try_get_log_entries<R: RangeBounds<u64>>(
-        &mut self,
-        range: R,
-    ) -> Stored<Vec<Entry<Types>>> {
+    async fn read_vote(&mut self) -> Stored<Option<Vote>> {
+        Ok(self.0.vote.get())
+    }
+
+    async fn try_get_log_entries<R: RangeBounds<u64>>(&mut self, range: R) -> Stored<Vec<Entry>> {
         let begin = self.offset(match range.start_bound() {
             Bound::Included(&index) => index,
             Bound::Excluded(&index) => index + 1,
@@ -128,31 +121,27 @@ impl RaftLogStorage<Types> for Store {
         self.clone()
     }
 
-    async fn save_vote(&mut self, vote: &Vote<u64>) -> Stored<()> {
+    async fn save_vote(&mut self, vote: &Vote) -> Stored<()> {
         self.0.vote.set(Some(*vote));
         Ok(())
     }
 
-    async fn read_vote(&mut self) -> Stored<Option<Vote<u64>>> {
-        Ok(self.0.vote.get())
-    }
-
-    async fn append<I>(&mut self, entries: I, flushed: LogFlushed<Types>) -> Stored<()>
+    async fn append<I>(&mut self, entries: I, flushed: IOFlushed<Types>) -> Stored<()>
     where
-        I: IntoIterator<Item = Entry<Types>>,
+        I: IntoIterator<Item = Entry>,
     {
         self.0.entries.borrow_mut().extend(entries);
-        flushed.log_io_completed(Ok(()));
+        flushed.io_completed(Ok(()));
         Ok(())
     }
 
-    async fn truncate(&mut self, from: LogId<u64>) -> Stored<()> {
-        let kept = self.offset(from.index);
+    async fn truncate_after(&mut self, last: Option<LogId>) -> Stored<()> {
+        let kept = last.map_or(0, |id| self.offset(id.index + 1));
         self.0.entries.borrow_mut().truncate(kept);
         Ok(())
     }
 
-    async fn purge(&mut self, upto: LogId<u64>) -> Stored<()> {
+    async fn purge(&mut self, upto: LogId) -> Stored<()> {
         let dropped = self.offset(upto.index + 1);
         self.0.entries.borrow_mut().drain(..dropped);
         self.0.purged.set(Some(upto));
@@ -161,16 +150,17 @@ impl RaftLogStorage<Types> for Store {
 }
 
 impl RaftSnapshotBuilder<Types> for Store {
-    async fn build_snapshot(&mut self) -> Stored<Snapshot<Types>> {
+    type SnapshotData = Image;
+
+    async fn build_snapshot(&mut self) -> Stored<Snapshot> {
         let Machine { applied, sum } = self.0.machine.get();
         let (last_log_id, last_membership) = self.applied_state().await?;
         let snapshot = Snapshot {
-            meta: SnapshotMeta {
+            meta: SnapshotMetaOf::<Types> {
                 last_log_id,
                 last_membership,
-                snapshot_id: applied.to_string(),
             },
-            snapshot: Box::new(Cursor::new([applied, sum].map(u64::to_le_bytes).concat())),
+            snapshot: [applied, sum].map(u64::to_le_bytes).concat(),
         };
         self.0.snapshot.replace(Some(snapshot.clone()));
         Ok(snapshot)
@@ -178,16 +168,19 @@ impl RaftSnapshotBuilder<Types> for Store {
 }
 
 impl RaftStateMachine<Types> for Store {
+    type SnapshotData = Image;
     type SnapshotBuilder = Store;
 
-    async fn applied_state(&mut self) -> Stored<(Option<LogId<u64>>, Members)> {
+    async fn applied_state(&mut self) -> Stored<(Option<LogId>, Members)> {
         Ok((self.0.applied.get(), self.0.members.borrow().clone()))
     }
 
-    async fn apply<I: IntoIterator<Item = Entry<Types>>>(&mut self, entries: I) -> Stored<Vec<()>> {
+    async fn apply<S>(&mut self, mut entries: S) -> Stored<()>
+    where
+        S: Stream<Item = Stored<EntryResponder<Types>>> + Unpin,
+    {
         let mut machine = self.0.machine.get();
-        let mut results = Vec::new();
-        for entry in entries {
+        while let Some((entry, responder)) = entries.try_next().await? {
             match entry.payload {
                 EntryPayload::Blank => {}
                 EntryPayload::Normal(command) => machine.apply(&command.0),
@@ -196,38 +189,32 @@ impl RaftStateMachine<Types> for Store {
                 }
             }
             self.0.applied.set(Some(entry.log_id));
-            results.push(());
+            if let Some(responder) = responder {
+                responder.send(());
+            }
         }
         self.0.machine.set(machine);
         self.0.progress.notify_one();
-        Ok(results)
+        Ok(())
     }
 
     async fn get_snapshot_builder(&mut self) -> Store {
         self.clone()
     }
 
-    async fn get_current_snapshot(&mut self) -> Stored<Option<Snapshot<Types>>> {
+    async fn get_current_snapshot(&mut self) -> Stored<Option<Snapshot>> {
         Ok(self.0.snapshot.borrow().clone())
     }
 
-    async fn begin_receiving_snapshot(&mut self) -> Stored<Box<Image>> {
-        unreachable!("{NO_LAG}")
-    }
-
-    async fn install_snapshot(
-        &mut self,
-        _: &SnapshotMeta<u64, EmptyNode>,
-        _: Box<Image>,
-    ) -> Stored<()> {
+    async fn install_snapshot(&mut self, _: &SnapshotMetaOf<Types>, _: Image) -> Stored<()> {
         unreachable!("{NO_LAG}")
     }
 }
 
 #[derive(Clone, Default)]
-struct Network(Rc<OnceCell<Vec<Raft<Types>>>>);
+struct Network(Rc<OnceCell<Vec<Node>>>);
 
-struct Connection(Raft<Types>);
+struct Connection(Node);
 
 impl RaftNetworkFactory<Types> for Network {
     type Network = Connection;
@@ -237,29 +224,37 @@ impl RaftNetworkFactory<Types> for Network {
     }
 }
 
-impl RaftNetwork<Types> for Connection {
+impl RaftNetworkV2<Types> for Connection {
+    type SnapshotData = Image;
+
     async fn append_entries(
         &mut self,
         request: AppendEntriesRequest<Types>,
         _: RPCOption,
-    ) -> Reply<AppendEntriesResponse<u64>> {
+    ) -> Reply<AppendResult<Types>> {
         Ok(self.0.append_entries(request).await.unwrap())
     }
 
-    async fn vote(&mut self, request: VoteRequest<u64>, _: RPCOption) -> Reply<VoteResponse<u64>> {
+    async fn vote(
+        &mut self,
+        request: VoteRequest<Types>,
+        _: RPCOption,
+    ) -> Reply<VoteResponse<Types>> {
         Ok(self.0.vote(request).await.unwrap())
     }
 
-    async fn install_snapshot(
+    async fn full_snapshot(
         &mut self,
-        _: InstallSnapshotRequest<Types>,
+        _: Vote,
+        _: Snapshot,
+        _: impl Future<Output = ReplicationClosed> + 'static,
         _: RPCOption,
-    ) -> Reply<InstallSnapshotResponse<u64>, InstallSnapshotError> {
+    ) -> Result<SnapshotResponse<Types>, StreamingError<Types>> {
         unreachable!("{NO_LAG}")
     }
 }
 
-async fn start_nodes(stores: &[Store]) -> Vec<Raft<Types>> {
+async fn start_nodes(stores: &[Store]) -> Vec<Node> {
     const HOUR: u64 = 3_600_000; // an RPC must not time out while other contenders run
     let config = Config {
         enable_tick: false,
@@ -297,7 +292,7 @@ async fn start_nodes(stores: &[Store]) -> Vec<Raft<Types>> {
 }
 
 pub struct Cluster {
-    nodes: Vec<Raft<Types>>,
+    nodes: Vec<Node>,
     stores: [Store; NODES],
     proposed: u64,
     tasks: LocalSet,
@@ -335,7 +330,7 @@ impl Log for Cluster {
         self.run(async {
             for command in commands {
                 self.nodes[0]
-                    .client_write_ff(Command(*command))
+                    .client_write_ff(Command(*command), None)
                     .await
                     .unwrap();
             }
