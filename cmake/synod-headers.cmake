@@ -143,6 +143,7 @@ set(SYNOD_HEADERS
   synod/ring/detail/crc32_hash.hpp
   synod/ring/detail/first_candidate.hpp
   synod/ring/detail/flat_points.hpp
+  synod/ring/detail/hot_keys.hpp
   synod/ring/detail/ieee_double.hpp
   synod/ring/detail/key_check.hpp
   synod/ring/detail/line.hpp
@@ -217,6 +218,7 @@ set(SYNOD_HEADERS
   synod/quorum/detail/quorum_tree.hpp
   synod/quorum/detail/quorum_tree_table.hpp
   synod/quorum/detail/selection.hpp
+  synod/quorum/detail/slot_index.hpp
   synod/quorum/detail/tree_fold.hpp
   synod/quorum/detail/tree_proof.hpp
   synod/quorum/detail/unique_list.hpp

@@ -309,6 +309,8 @@ TEMPLATE_TEST_CASE("a retry goes to a backend that was not tried, the nearest fi
   }
   CHECK(pool.state_of(0).active == 0);
   CHECK(picked(pool, instant{}, random, tried) <= 1);  // all were tried: as if none were
+  // Earlier lists are forgotten, and a number that no backend has is ignored.
+  CHECK(picked(pool, instant{}, random, std::vector<std::uint32_t>{no_backend, 1, 0}) > 1);
   for (std::uint32_t i = 0; i < 6; ++i) REQUIRE(pool.remove(i).code == synod::errc::ok);
   CHECK(picked(pool, instant{}, random, tried) == no_backend);
 }

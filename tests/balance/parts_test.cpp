@@ -227,3 +227,25 @@ TEST_CASE("hashed requests outlive backends and balancer", "[balance][dropped_pe
   }
   calls.clear();  // the last one frees what they shared
 }
+
+TEST_CASE("each change of health opens the nodes that the rule of panic names", "[balance]") {
+  auto pool = hashed::make(nodes_of(6)).value();
+  hashed_round(pool, 1, 2);
+  REQUIRE((pool.is_ejected(0) && pool.is_ejected(1) && !pool.is_ejected(2)));
+  std::vector<bool> healthy(6, true);
+  synod::splitmix64 random{3};
+  for (int step = 0; step < 200; ++step) {
+    auto const node = static_cast<std::uint32_t>(random.below(6));
+    healthy[node] = random.below(2) == 0;
+    REQUIRE(pool.set_healthy(node, healthy[node]).code == errc::ok);
+    int lead_of_ejected = 0;
+    for (std::uint32_t i = 0; i < 6; ++i) lead_of_ejected += !healthy[i] ? 0 : i < 2 ? 1 : -1;
+    std::vector<bool> expected = healthy;
+    if (lead_of_ejected <= 0) expected[0] = expected[1] = false;
+    std::vector<bool> used(6);
+    for (int key = 0; key < 60; ++key) {
+      if (std::uint32_t const got = picked(pool, key); got != no_backend) used[got] = true;
+    }
+    if (used != expected) FAIL("step " << step);
+  }
+}

@@ -3,6 +3,7 @@
 // loads.
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
 #include <new>
 #include <span>
@@ -39,7 +40,13 @@ class alignas(64) hashed_calls : public permit_pool<hashed_calls<Loads>> {
     return node < hosts_.size() && hosts_[node].ejected();
   }
   void set_healthy(std::uint32_t node, bool healthy) noexcept {
-    if (std::exchange(hosts_[node].healthy, healthy) != healthy) changed_ = true;
+    host& one = hosts_[node];
+    if (std::exchange(one.healthy, healthy) == healthy || changed_) return;
+    bool const was_panic = is_panic();
+    std::size_t& count = one.ejected() ? ejected_ : left_;
+    count = healthy ? count + 1 : count - 1;
+    loads_.set_open(node, is_open(one));
+    changed_ = is_panic() != was_panic;
   }
   error change(typename Loads::placement_type&& next) noexcept {
     auto kept = shared_array<host>::allocate(next.size());
@@ -95,22 +102,25 @@ class alignas(64) hashed_calls : public permit_pool<hashed_calls<Loads>> {
     }
   }
 
+  bool is_panic() const noexcept { return left_ < ejected_; }
+  bool is_open(host const& one) const noexcept {
+    return one.healthy && (is_panic() || !one.ejected());
+  }
   SYNOD_COLD SYNOD_NOINLINE void reopen() noexcept {
-    std::size_t left = 0;
-    std::size_t ejected = 0;
+    left_ = ejected_ = 0;
     for (host const& one : hosts()) {
-      if (one.healthy) ++(one.ejected() ? ejected : left);
+      if (one.healthy) ++(one.ejected() ? ejected_ : left_);
     }
-    bool const panic = left < ejected;
-    for (std::uint32_t i = 0; i < hosts_.size(); ++i) {
-      loads_.set_open(i, hosts_[i].healthy && (panic || !hosts_[i].ejected()));
-    }
+    for (std::uint32_t i = 0; i < hosts_.size(); ++i) loads_.set_open(i, is_open(hosts_[i]));
     changed_ = false;
   }
 
   Loads loads_;
   std::uint64_t lost_ = 0;  // requests under way on nodes that left
   bool changed_ = false;    // who is open has to be decided anew
+  // The healthy nodes that are not ejected, and those that are. Valid unless `changed_`.
+  std::size_t left_ = 0;
+  std::size_t ejected_ = 0;
   outlier_detector detector_;
   shared_array<host> hosts_;  // by the index of the node
   instant swept_at_;

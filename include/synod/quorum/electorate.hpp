@@ -137,6 +137,7 @@ class electorate {
     std::vector<Voter> voters;
     detail::voter_key_list<key_type> keys;
     std::string key_text;  // all text keys in one block, which keeps lookups in the cache
+    detail::unique_list<void const*, false> nodes;  // the voters' addresses, if a ring holds them
     detail::counting_rule rule;
     bool is_by_weight = true;
   };
@@ -188,6 +189,7 @@ class electorate {
       total += weight;
       made.rule.voters.push_back({weight, weight});
       made.keys.add(std::move(key));
+      if constexpr (detail::is_ring_voter<Voter>) made.nodes.add(voter.node);
     }
     made.rule.total = {total, total};
     return {};
@@ -232,8 +234,9 @@ class electorate {
     bool is_by_name = false;
     if constexpr (requires { std::string_view{system.names()[0]}; }) {
       auto const& names = system.names();
+      auto const voter_named = name_lookup(made);
       for (std::uint32_t slot = 0; slot < size; ++slot) {
-        std::uint32_t const voter = voter_named(made, std::string_view{names[slot]});
+        std::uint32_t const voter = voter_named(std::string_view{names[slot]});
         if (voter == absent) continue;
         slots[voter] = slot;
         is_by_name = true;
@@ -248,16 +251,25 @@ class electorate {
     return {};
   }
 
-  /// A key that is not text has the name that it prints, such as `7`.
-  static std::uint32_t voter_named(state const& made, std::string_view name) {
+  /// A function from a name to the first voter with it, or `absent`. A key that is not text has the
+  /// name that it prints, such as `7`.
+  static auto name_lookup(state const& made) {
     if constexpr (has_text_key) {
-      return made.keys.find(name);
+      return [&made](std::string_view name) { return made.keys.find(name); };
     } else {
-      std::string const wanted{name};
+      detail::unique_list<std::string, false> printed;
+      std::vector<std::uint32_t> voters;
       for (std::uint32_t voter = 0; voter < made.keys.size(); ++voter) {
-        if (detail::voter_key_name(made.keys[voter]) == wanted.c_str()) return voter;
+        error_name const shown = detail::voter_key_name(made.keys[voter]);
+        std::string name = shown.c_str();
+        if (printed.find(name) != absent) continue;
+        printed.add(std::move(name));
+        voters.push_back(voter);
       }
-      return absent;
+      return [printed = std::move(printed), voters = std::move(voters)](std::string_view name) {
+        std::uint32_t const found = printed.find(name.substr(0, name.find('\0')));
+        return found == absent ? absent : voters[found];
+      };
     }
   }
 
@@ -266,12 +278,12 @@ class electorate {
     static_assert(!std::same_as<Given, bool> || std::same_as<key_type, bool>,
                   "electorate: the voter comes first, as in vote(voter, true)");
     if constexpr (detail::is_ring_node_of<Voter, Given>) {
+      void const* const address = std::addressof(given);
+      if (std::uint32_t const own = state_->nodes.find(address); own != absent) return own;
       std::uint32_t copy = absent, copies = 0;
-      for (std::uint32_t index = 0; index < size(); ++index) {
-        Given const* const node = state_->voters[index].node;
-        if (node == std::addressof(given)) return index;
-        if constexpr (std::equality_comparable<Given>) {
-          if (*node == given) copy = index, ++copies;
+      if constexpr (std::equality_comparable<Given>) {
+        for (std::uint32_t index = 0; index < size(); ++index) {
+          if (*state_->voters[index].node == given) copy = index, ++copies;
         }
       }
       return copies == 1 ? copy : absent;

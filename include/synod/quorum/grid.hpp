@@ -21,23 +21,35 @@ struct grid_shape {
 
   constexpr std::size_t size() const noexcept { return std::size_t{rows} * columns; }
 
+  // The 64 slots from `first` on.
   template <std::size_t Words>
-  constexpr bool has_row(basic_voter_set<Words> set) const noexcept {
-    if (columns > set.max_slots) return false;
-    auto const row = basic_voter_set<Words>::first(columns);
-    for (std::size_t r = 0; r < rows; ++r, set = set.dropping(columns)) {
-      if (set.includes(row)) return columns > 0;
+  static constexpr std::uint64_t window(basic_voter_set<Words> const& set,
+                                        std::size_t first) noexcept {
+    std::size_t const word = first / 64;
+    std::uint64_t const low = word < Words ? set.word(word) : 0;
+    std::uint64_t const high = word + 1 < Words ? set.word(word + 1) : 0;
+    return low >> first % 64 | high << 1 << (63 - first % 64);
+  }
+
+  template <std::size_t Words>
+  constexpr bool has_row(basic_voter_set<Words> const& set) const noexcept {
+    for (std::size_t first = 0; first < size(); first += columns) {
+      for (std::size_t c = 0; (~window(set, first + c) & low_bits(columns - c)) == 0;) {
+        if ((c += 64) >= columns) return true;
+      }
     }
     return false;
   }
   template <std::size_t Words>
-  constexpr bool has_column(basic_voter_set<Words> set) const noexcept {
-    auto full = set.within(columns);
-    for (std::size_t r = 1; r < rows; ++r) {
-      set = set.dropping(columns);
-      full = full & set;
+  constexpr bool has_column(basic_voter_set<Words> const& set) const noexcept {
+    for (std::size_t c = 0; c < columns; c += 64) {
+      std::uint64_t full = low_bits(columns - c);
+      for (std::size_t first = c; first < size() && full != 0; first += columns) {
+        full &= window(set, first);
+      }
+      if (full != 0) return rows > 0;
     }
-    return rows > 0 && !full.empty();
+    return false;
   }
 
   friend constexpr bool operator==(grid_shape, grid_shape) = default;

@@ -10,6 +10,7 @@
 
 #include "synod/base/mutant.hpp"
 #include "synod/base/result.hpp"
+#include "synod/quorum/detail/slot_index.hpp"
 #include "synod/quorum/system.hpp"
 
 namespace synod::inline SYNOD_ABI {
@@ -29,7 +30,8 @@ struct grouped {
 /// three failures are survived, and a whole group with one more node of each other. Kumar,
 /// Hierarchical Quorum Consensus, IEEE Transactions on Computers 40(9), 1991.
 ///
-/// Up to `Capacity` members, 18 bytes each. Judging is linear in the members.
+/// Up to `Capacity` members, 30 bytes each. Judging takes one step for each distinct group and
+/// weight among 64 consecutive slots.
 template <std::size_t Capacity>
 class basic_hierarchy {
   static_assert(Capacity <= max_members, "hierarchy: at most 65535 members");
@@ -51,21 +53,25 @@ class basic_hierarchy {
     basic_hierarchy made;
     std::array<std::uint32_t, Capacity> names{};
     std::array<std::uint64_t, Capacity> totals{};
+    detail::slot_index<Capacity> index;
     std::size_t groups = 0;
     for (std::size_t slot = 0; slot < members.size(); ++slot) {
       auto const& [name, weight] = members[slot];
       if (name == grouped::nowhere || SYNOD_MUTANT(weightless_groups_count, weight == 0, false)) {
+        made.add(slot, 0, 0);
         continue;
       }
-      std::size_t group = 0;
-      while (group < groups && names[group] != name) ++group;
-      if (group == groups) names[groups++] = name;
+      std::size_t const group = index.find(
+          name, [&](std::size_t known) { return names[known] == members[slot].group; }, groups);
+      if (group == groups) {
+        index.add(name, group);
+        names[groups++] = name;
+      }
       if (weight > ~totals[group]) {
         return error{errc::too_large, "hierarchy: the weight of a group overflows", slot};
       }
       totals[group] += weight;
-      made.weights_[slot] = weight;
-      made.group_[slot] = static_cast<std::uint16_t>(group);
+      made.add(slot, group, weight);
     }
     if (groups == 0) return error{errc::empty, "hierarchy: all weights are zero", 0};
     for (std::size_t group = 0; group < groups; ++group) {
@@ -102,8 +108,9 @@ class basic_hierarchy {
   constexpr bool is_quorum(basic_voter_set<Words> const& set) const noexcept {
     std::array<std::uint64_t, Capacity> sums;
     for (std::size_t group = 0; group < groups_; ++group) sums[group] = 0;
-    for (std::size_t slot = 0; slot < size_; ++slot) {
-      sums[group_[slot]] += set.contains(slot) ? weights_[slot] : 0;
+    for (std::size_t block = 0; block < blocks_ && word_[block] < Words; ++block) {
+      sums[group_[block]] +=
+          detail::count_bits(set.word(word_[block]) & members_[block]) * weights_[block];
     }
     std::size_t won = 0;
     for (std::size_t group = 0; group < groups_; ++group) won += sums[group] >= needed_[group];
@@ -113,13 +120,54 @@ class basic_hierarchy {
   friend constexpr bool operator==(basic_hierarchy const&, basic_hierarchy const&) = default;
 
  private:
-  // A member that does not count has weight 0 in group 0.
+  friend detail::running_sums<basic_hierarchy>;
+
+  // Slots come in ascending order.
+  constexpr void add(std::size_t slot, std::size_t group, std::uint64_t weight) noexcept {
+    std::size_t block = blocks_;
+    for (std::size_t known = blocks_; known-- > 0 && word_[known] == slot / 64;) {
+      if (group_[known] != group || weights_[known] != weight) continue;
+      block = known;
+      break;
+    }
+    if (block == blocks_) ++blocks_;
+    members_[block] |= std::uint64_t{1} << slot % 64;
+    weights_[block] = weight;
+    group_[block] = static_cast<std::uint16_t>(group);
+    word_[block] = static_cast<std::uint16_t>(slot / 64);
+    block_of_[slot] = static_cast<std::uint16_t>(block);
+  }
+
+  // A block is the members with the same group and weight in one word of a set. A member that does
+  // not count has weight 0 in group 0.
+  std::array<std::uint64_t, Capacity> members_{};  // this and the next three: by block
   std::array<std::uint64_t, Capacity> weights_{};
-  std::array<std::uint64_t, Capacity> needed_{};  // by group
   std::array<std::uint16_t, Capacity> group_{};
+  std::array<std::uint16_t, Capacity> word_{};
+  std::array<std::uint64_t, Capacity> needed_{};    // by group
+  std::array<std::uint16_t, Capacity> block_of_{};  // by slot
+  std::uint16_t blocks_ = 0;
   std::uint16_t groups_ = 0;
   std::uint16_t size_ = 0;
 };
+
+namespace detail {
+template <std::size_t Capacity>
+struct running_sums<basic_hierarchy<Capacity>> {
+  std::uint64_t sums[Capacity]{};  // by group
+  std::size_t won = 0;
+
+  constexpr bool change(basic_hierarchy<Capacity> const& system, std::size_t slot,
+                        bool joins) noexcept {
+    std::size_t const block = system.block_of_[slot];
+    std::size_t const group = system.group_[block];
+    won -= sums[group] >= system.needed_[group];
+    sums[group] += joins ? system.weights_[block] : 0 - system.weights_[block];
+    won += sums[group] >= system.needed_[group];
+    return 2 * won > system.groups_;
+  }
+};
+}  // namespace detail
 
 using hierarchy = basic_hierarchy<64>;
 

@@ -14,6 +14,7 @@
 #include "synod/base/ids.hpp"
 #include "synod/base/named_error.hpp"
 #include "synod/base/result.hpp"
+#include "synod/quorum/detail/slot_index.hpp"
 #include "synod/quorum/detail/voter_name.hpp"
 #include "synod/quorum/tally.hpp"
 
@@ -82,6 +83,32 @@ concept misspelled_vote =
 template <class Voter>
 concept compares_by_value = !std::is_same_v<Voter, char const*> && !std::is_same_v<Voter, char*>;
 
+/// A standard string or view with the default traits, recognized without its header.
+template <class Voter>
+inline constexpr bool is_plain_text = false;
+template <template <class...> class Text, class Traits, class... Rest>
+  requires std::same_as<typename Text<char>::traits_type, Traits> &&
+               sized_text<Text<char, Traits, Rest...>>
+inline constexpr bool is_plain_text<Text<char, Traits, Rest...>> = true;
+
+/// Names that are equal exactly if their numbers or bytes are.
+template <class Voter>
+concept hashable_name =
+    std::integral<Voter> || std::same_as<Voter, node_id> || is_plain_text<Voter>;
+
+template <hashable_name Voter>
+constexpr std::uint64_t hash_of_name(Voter const& name) noexcept {
+  if constexpr (is_plain_text<Voter>) {
+    std::uint64_t hash = 0;
+    for (char const c : name) hash = hash * 257 + static_cast<unsigned char>(c);
+    return hash;
+  } else if constexpr (std::integral<Voter>) {
+    return static_cast<std::uint64_t>(name);
+  } else {
+    return name.value;
+  }
+}
+
 /// The error if a system names its members, and has this voter's name at another slot.
 template <class System, class Voter>
 constexpr error check_slot(System const& system, Voter const& voter, std::size_t slot) {
@@ -97,7 +124,8 @@ constexpr error check_slot(System const& system, Voter const& voter, std::size_t
 }  // namespace detail
 
 /// A tally that knows its members' names: member i of the list it was made with is slot i. Holds
-/// up to `Capacity` names in place; finding a name is linear in the members.
+/// up to `Capacity` names in place. Finding an integer, a `node_id` or a standard string takes
+/// constant time; any other name is compared with each member.
 template <class System, std::size_t Capacity = voter_set::max_slots, class Voter = node_id>
   requires quorum_system<System, voter_set_for<Capacity>>
 class named_tally {
@@ -131,6 +159,9 @@ class named_tally {
         return named_error{wrong, detail::voter_name(members[i])};
       }
       made.names_[i] = members[i];
+      if constexpr (has_index) {
+        if (members.size() > most_scanned) made.index_.add(detail::hash_of_name(members[i]), i);
+      }
     }
     return made;
   }
@@ -207,9 +238,15 @@ class named_tally {
   constexpr votes const& by_slot() const& noexcept { return votes_; }
   constexpr votes by_slot() const&& noexcept { return votes_; }
 
-  friend constexpr bool operator==(named_tally const&, named_tally const&) = default;
+  friend constexpr bool operator==(named_tally const& a, named_tally const& b) {
+    return a.votes_ == b.votes_ && a.names_ == b.names_;
+  }
 
  private:
+  static constexpr std::size_t most_scanned = 8;
+  static constexpr bool has_index =
+      detail::hashable_name<Voter> && most_scanned < Capacity && Capacity <= max_members;
+
   static constexpr error too_many(std::size_t members) noexcept {
     return {errc::too_large,
             "named_tally: more members than the capacity; raise Capacity, or use "
@@ -218,6 +255,12 @@ class named_tally {
   }
   // The slot of the name among the first `among`; `among` itself where it is a stranger's.
   constexpr std::size_t slot_of(Voter const& name, std::size_t among) const noexcept {
+    if constexpr (has_index) {
+      if (among > most_scanned) {
+        auto const matches = [&](std::size_t slot) { return names_[slot] == name; };
+        return index_.find(detail::hash_of_name(name), matches, among);
+      }
+    }
     std::size_t slot = 0;
     while (slot < among && names_[slot] != name) ++slot;
     return slot;
@@ -225,6 +268,7 @@ class named_tally {
 
   votes votes_;
   std::array<Voter, Capacity> names_{};
+  detail::slot_index<has_index ? Capacity : 0> index_;
 };
 
 }  // namespace synod::inline SYNOD_ABI

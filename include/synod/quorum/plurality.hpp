@@ -44,7 +44,7 @@ struct plurality_result {
 ///
 /// The first vote of a voter counts, an abstention is one; repeated votes, changes of mind,
 /// strangers' votes and votes for who is no candidate change nothing. All abstained: tied, or the
-/// first candidate. No allocation; linear in the candidates.
+/// first candidate. No allocation; a vote takes constant time.
 template <std::size_t Candidates = 8, std::size_t Voters = 64>
 class plurality {
   static_assert(Candidates > 0, "plurality<Candidates, Voters>: Candidates must be at least 1");
@@ -115,7 +115,7 @@ class plurality {
     if (voter < Voters && (candidate < candidates_ || candidate == abstain)) {
       // Who has voted has no votes left; a stranger never had any.
       std::uint64_t const weight = weights_[voter];
-      if (candidate != abstain) votes_[candidate] += weight;
+      if (candidate != abstain) add(candidate, weight);
       out_ -= weight;
       weights_[voter] = 0;
     }
@@ -127,25 +127,20 @@ class plurality {
   plurality_result vote(Voter, Candidate) = delete;  // takes numbers; a tally takes a bool
 
   constexpr plurality_result now() const noexcept {
-    std::size_t leader = 0;
-    for (std::size_t c = 1; c < candidates_; ++c) {
-      if (votes_[c] > votes_[leader]) leader = c;
-    }
     bool const first_wins = rule_ == tie_rule::elect_first && candidates_ > 0;
-    for (std::size_t c = 0; c < candidates_; ++c) {
-      if (c == leader) continue;
+    if (second_ < candidates_) {
       // As many as it can still get; where equal is not enough for it, one more is needed.
-      std::uint64_t const at_most = votes_[c] + SYNOD_MUTANT(votes_out_forgotten, out_, 0);
-      bool const loses_ties = SYNOD_MUTANT(ties_elect, first_wins && leader < c, true);
-      if (at_most > votes_[leader] || (at_most == votes_[leader] && !loses_ties)) {
+      std::uint64_t const at_most = votes_[second_] + SYNOD_MUTANT(votes_out_forgotten, out_, 0);
+      bool const loses_ties = SYNOD_MUTANT(ties_elect, first_wins && leader_ < second_, true);
+      if (at_most > votes_[leader_] || (at_most == votes_[leader_] && !loses_ties)) {
         return {out_ == 0 ? plurality_state::tied : plurality_state::open, 0};
       }
     }
     // The only candidate of all is elected by one vote.
-    if (candidates_ == 0 || (!first_wins && votes_[leader] == 0)) {
+    if (candidates_ == 0 || (!first_wins && votes_[leader_] == 0)) {
       return {out_ == 0 ? plurality_state::tied : plurality_state::open, 0};
     }
-    return {plurality_state::elected, leader};
+    return {plurality_state::elected, leader_};
   }
 
   constexpr std::size_t candidates() const noexcept { return candidates_; }
@@ -157,6 +152,20 @@ class plurality {
   friend constexpr bool operator==(plurality const&, plurality const&) = default;
 
  private:
+  constexpr void add(std::size_t candidate, std::uint64_t weight) noexcept {
+    votes_[candidate] += weight;
+    auto const passes = [&](std::size_t other) {
+      return votes_[candidate] > votes_[other] ||
+             (votes_[candidate] == votes_[other] && candidate < other);
+    };
+    if (passes(leader_)) {
+      second_ = leader_;
+      leader_ = candidate;
+    } else if (candidate != leader_ && passes(second_)) {
+      second_ = candidate;
+    }
+  }
+
   // `ok`, or what is wrong.
   static constexpr error check(std::size_t candidates, std::size_t voters) noexcept {
     if (candidates == 0) return {errc::empty, "plurality: no candidates", 0};
@@ -175,6 +184,9 @@ class plurality {
   std::array<std::uint64_t, Voters> weights_{};  // of those who have not voted
   std::uint64_t out_ = 0;
   std::size_t candidates_ = 0;
+  // The two with the most votes; of equals, those with the lowest numbers.
+  std::size_t leader_ = 0;
+  std::size_t second_ = 1;
   tie_rule rule_ = tie_rule::elect_nobody;
 };
 

@@ -86,6 +86,20 @@ struct system_report {
                 "votes_of(std::size_t) const noexcept`");
 };
 
+/// Follows a set that changes one member at a time. For a system that specializes it, `change`
+/// returns in constant time whether the set is a quorum after the member joins or leaves.
+template <class S>
+struct running_sums {};
+template <weighing_system S>
+struct running_sums<S> {
+  std::uint64_t sum = 0;
+
+  constexpr bool change(S const& system, std::size_t slot, bool joins) noexcept {
+    sum += joins ? system.votes_of(slot) : 0 - system.votes_of(slot);
+    return sum >= system.votes_needed();
+  }
+};
+
 /// The number of members if the type determines it, as that of an expression does; otherwise 0.
 template <class S>
 inline constexpr std::size_t static_size = 0;

@@ -32,11 +32,47 @@ struct vote_counts {
   constexpr void add(bool news, bool vote) noexcept {
     both += static_cast<std::uint32_t>(news) << 16 * !vote;
   }
-  friend constexpr bool operator==(vote_counts, vote_counts) = default;
 };
-struct no_counts {
-  constexpr void add(bool, bool) noexcept {}
-  friend constexpr bool operator==(no_counts, no_counts) = default;
+
+// The verdict for any other system. A yes can only win a ballot and a no can only lose it, so a
+// vote takes one question, and none after the decision.
+template <class System, class Set>
+class running_verdict {
+ public:
+  constexpr verdict now(System const& system) const noexcept {
+    if (has_begun_) return verdict_;
+    return system.is_quorum(Set::first(system.size())) ? verdict::pending : verdict::lost;
+  }
+
+  // A member's first vote, which the sets already hold.
+  constexpr void add(System const& system, std::size_t slot, bool yes, Set const& said_yes,
+                     Set const& heard) noexcept {
+    constexpr bool has_sums = !std::is_empty_v<running_sums<System>>;
+    if (!has_begun_) {
+      verdict_ = now(system);
+      has_begun_ = true;
+      if constexpr (has_sums) {
+        for (std::size_t i = 0; i < system.size(); ++i) sums_[0].change(system, i, true);
+      }
+    }
+    if (verdict_ != verdict::pending) return;
+    bool is_quorum = false;
+    if constexpr (has_sums) {
+      is_quorum = sums_[yes].change(system, slot, yes);
+    } else if (yes) {
+      is_quorum = system.is_quorum(said_yes);
+    } else {
+      Set const no = heard.without(said_yes);
+      is_quorum = SYNOD_MUTANT(lost_by_noes, system.is_quorum(no.complement(system.size())),
+                               !system.is_quorum(no));
+    }
+    if (is_quorum == yes) verdict_ = yes ? verdict::won : verdict::lost;
+  }
+
+ private:
+  running_sums<System> sums_[2]{};  // of those who have not said no, and of those who said yes
+  verdict verdict_ = verdict::pending;
+  bool has_begun_ = false;
 };
 
 // A number or a pointer: `vote(1, "no")` would be a yes.
@@ -53,9 +89,9 @@ concept converts_to_vote = std::is_scalar_v<Yes> && !std::is_same_v<Yes, bool>;
 /// tally belongs to one ballot and one configuration; for the next, make a new one. Learners are
 /// no members of a system, and so strangers here.
 ///
-/// Holds two sets and the system; no allocation. Up to 64 members by default; for n of them
-/// `tally<System, voter_set_for<n>>`, 16 bytes for every 64. A vote takes constant time where only
-/// the number counts (`counting_system`), else two questions to the system.
+/// Holds two sets, the system and its sums; no allocation. Up to 64 members by default; for n of
+/// them `tally<System, voter_set_for<n>>`, 16 bytes for every 64. A vote takes amortized constant
+/// time for counts, weights and hierarchies; any other system is asked once for each vote.
 template <class System, class Set = voter_set>
   requires quorum_system<System, Set>
 class tally {
@@ -92,7 +128,11 @@ class tally {
         bit & ~SYNOD_MUTANT(second_thoughts_count, heard_, yes ? yes_ : no()).word(word);
     heard_.insert_in_word(word, bit);
     yes_.insert_in_word(word, news & -std::uint64_t{yes});
-    counts_.add(SYNOD_MUTANT(R03, news != 0, yes), yes);
+    if constexpr (counting_system<System>) {
+      counts_.add(SYNOD_MUTANT(R03, news != 0, yes), yes);
+    } else if (news != 0) {
+      counts_.add(system_, slot, yes, yes_, heard_);
+    }
     return now();
   }
 
@@ -101,19 +141,15 @@ class tally {
   verdict vote(Slot, Yes) = delete;  // write vote(slot, true) or vote(slot, false)
 
   constexpr verdict now() const noexcept {
-    std::size_t const n = system_.size();
-    bool won = false;
-    bool lost = false;
     if constexpr (counting_system<System>) {
       std::size_t const needed = system_.votes_needed();
-      won = counts_.yes() >= needed;
-      lost = SYNOD_MUTANT(lost_by_noes, n < needed + counts_.no(), counts_.no() >= needed);
+      bool const won = counts_.yes() >= needed;
+      bool const lost = SYNOD_MUTANT(lost_by_noes, system_.size() < needed + counts_.no(),
+                                     counts_.no() >= needed);
+      return static_cast<verdict>(int{won} | int{lost && !won} << 1);  // again no branch
     } else {
-      won = system_.is_quorum(yes_);
-      lost = SYNOD_MUTANT(lost_by_noes, !system_.is_quorum(no().complement(n)),
-                          system_.is_quorum(no()));
+      return counts_.now(system_);
     }
-    return static_cast<verdict>(int{won} | int{lost && !won} << 1);  // again no branch
   }
 
   constexpr Set const& yes() const& noexcept { return yes_; }
@@ -124,14 +160,16 @@ class tally {
   constexpr System const& system() const& noexcept { return system_; }
   constexpr System system() const&& noexcept { return system_; }
 
-  friend constexpr bool operator==(tally const&, tally const&) = default;
+  friend constexpr bool operator==(tally const& a, tally const& b) {
+    return a.yes_ == b.yes_ && a.heard_ == b.heard_ && a.system_ == b.system_;
+  }
 
  private:
   Set yes_;
   Set heard_;
-  // Only where the number alone counts.
-  [[no_unique_address]] std::conditional_t<counting_system<System>, detail::vote_counts,
-                                           detail::no_counts> counts_;
+  std::conditional_t<counting_system<System>, detail::vote_counts,
+                     detail::running_verdict<System, Set>>
+      counts_;
   System system_{};
 };
 

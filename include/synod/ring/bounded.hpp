@@ -19,6 +19,7 @@
 #include "synod/base/result.hpp"
 #include "synod/hash/policy.hpp"
 #include "synod/ring/detail/any_placement.hpp"
+#include "synod/ring/detail/hot_keys.hpp"
 #include "synod/ring/detail/node_list.hpp"
 #include "synod/ring/detail/shared_array.hpp"
 #include "synod/ring/load_factor.hpp"
@@ -108,7 +109,8 @@ class bounded_loads {
 
   /// Puts an item of that key, or hash, on a node; nowhere only if there are no open nodes. As many
   /// candidates are passed, or look-ups made, as it takes to find room: few unless the factor is
-  /// close to 1, at worst O(all candidates).
+  /// close to 1, at worst O(all candidates). The eight hottest keys skip the nodes that they have
+  /// filled, in O(log nodes).
   template <detail::key_for<Placement> Key>
   load_place assign(Key const& key) noexcept {
     static_assert(sizeof(detail::key_check<detail::untyped_t<Placement>, Key>) != 0);
@@ -118,8 +120,8 @@ class bounded_loads {
     if (weight_ == 0) return {};
     SYNOD_EXPECTS(items_ < max_items, "bounded loads: more than 2^47 items");
     std::uint64_t const then = items_ + SYNOD_MUTANT(room_before_counting, 1u, 0u);
-    auto const has_room = [&](std::uint32_t node) { return takes(load_of(node), then); };
-    std::uint32_t const node = Overflow::find(detail::untyped(placement_), hash, has_room);
+    std::uint32_t node = hot_.any() ? find_recorded(hash, then) : no_node;
+    if (node == no_node) node = find_by_walk(hash, then);
     SYNOD_EXPECTS(node != no_node, "bounded loads: no node has room");
     ++items_;
     ++load_of(node).items;
@@ -127,12 +129,14 @@ class bounded_loads {
   }
 
   /// Takes an item off its node and empties the place. True where it counted; false for an empty
-  /// place, one of another object, and one on a node that left: its items went with it. O(1).
+  /// place, one of another object, and one on a node that left: its items went with it. O(1),
+  /// or O(log nodes) on a node that a hot key has filled.
   bool release(load_place&& place) noexcept {
     load_place const gone{std::move(place)};
     if (!is_here(gone)) return false;
     --loads_[gone.slot_].items;
     --items_;
+    if (hot_.any()) hot_.reconsider(loads_[gone.slot_].index);
     return true;
   }
 
@@ -154,6 +158,7 @@ class bounded_loads {
     detail::node_load& load = load_of(node);
     load.open = open;
     weight_ += open ? load.weight : std::uint64_t{0} - load.weight;
+    hot_.forget();  // every capacity has changed
   }
   bool is_open(std::uint32_t node) const noexcept { return load_of(checked(node)).open != 0; }
 
@@ -165,7 +170,11 @@ class bounded_loads {
     std::size_t const room = std::max(loads_.size(), next.size());
     auto loads = detail::shared_array<detail::node_load>::allocate(room);
     auto slots = detail::shared_array<std::uint32_t>::allocate(next.size());
-    if (!loads || !slots) return detail::ring_out_of_memory;
+    detail::hot_keys hot;
+    if (!loads || !slots ||
+        !hot.reserve(skips_full_nodes ? static_cast<std::uint32_t>(next.size()) : 0)) {
+      return detail::ring_out_of_memory;
+    }
     std::fill(loads.data(), loads.data() + room, detail::node_load{});
 
     auto const nodes = detail::untyped(next).nodes();
@@ -195,6 +204,7 @@ class bounded_loads {
     placement_ = std::move(next);
     loads_ = std::move(loads);
     slots_ = std::move(slots);
+    hot_ = std::move(hot);
     items_ = items;
     return {};
   }
@@ -226,6 +236,8 @@ class bounded_loads {
   using wide = ring_share::count;
 
   static constexpr std::uint64_t max_items = std::uint64_t{1} << 47;
+  static constexpr bool skips_full_nodes =
+      detail::steps_in_order<Overflow, detail::untyped_t<Placement>>;
 
   void swap(bounded_loads& other) noexcept {
     std::swap(placement_, other.placement_);
@@ -234,6 +246,7 @@ class bounded_loads {
     std::swap(factor_, other.factor_);
     std::swap(items_, other.items_);
     std::swap(weight_, other.weight_);
+    std::swap(hot_, other.hot_);
   }
 
   std::uint32_t checked(std::uint32_t node) const noexcept {
@@ -256,6 +269,45 @@ class bounded_loads {
     return SYNOD_MUTANT(capacity_rounded_down, load.items * part < most,
                         (load.items + 1) * part <= most);
   }
+  // The least `then` at which the node takes an item.
+  std::uint32_t room_from(std::uint32_t node) const noexcept {
+    constexpr std::uint32_t never = detail::overflow_order::never;
+    detail::node_load const& load = load_of(node);
+    if (load.open == 0) return never;
+    wide const full_until =
+        load.items * (wide{weight_} * factor_.denominator()) / factor_.times(wide{load.weight});
+    return full_until < wide{never} ? static_cast<std::uint32_t>(full_until) + 1 : never;
+  }
+
+  std::uint32_t find_by_walk(std::uint64_t hash, std::uint64_t then) noexcept {
+    std::size_t steps = 0;
+    std::uint32_t const node =
+        Overflow::find(detail::untyped(placement_), hash, [&](std::uint32_t candidate) {
+          ++steps;
+          return takes(load_of(candidate), then);
+        });
+    if constexpr (skips_full_nodes) {
+      if (steps > detail::hot_keys::short_walk) [[unlikely]] {
+        count_long_walk(hash, then, steps);
+      }
+    }
+    return node;
+  }
+  SYNOD_NOINLINE void count_long_walk(std::uint64_t hash, std::uint64_t then,
+                                      std::size_t steps) noexcept {
+    if (then >= detail::overflow_order::never) return;
+    hot_.walked(
+        hash, steps,
+        [&](auto stop) {
+          detail::visit_in_order<Overflow>(detail::untyped(placement_), hash, stop);
+        },
+        [&](std::uint32_t node) { return takes(load_of(node), then); });
+  }
+  SYNOD_NOINLINE std::uint32_t find_recorded(std::uint64_t hash, std::uint64_t then) noexcept {
+    return hot_.first_with_room(hash, then, [&](std::uint32_t node) {
+      return takes(load_of(node), then) ? 0 : room_from(node);
+    });
+  }
 
   Placement placement_;
   detail::shared_array<detail::node_load> loads_;  // never shared: this is its only owner
@@ -263,6 +315,7 @@ class bounded_loads {
   load_factor factor_;
   std::uint64_t items_ = 0;
   std::uint64_t weight_ = 0;
+  detail::hot_keys hot_;
 };
 
 }  // namespace synod::inline SYNOD_ABI

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstdint>
+#include <type_traits>
 
 #include "synod/base/abi.hpp"
 #include "synod/base/random.hpp"
@@ -22,6 +23,22 @@ struct linear_walk {
   }
 };
 
+namespace detail {
+/// The first of the owner and 64 draws that `accepts`, or `no_node`.
+template <class Placement, class Accepts>
+std::uint32_t first_drawn(Placement const& placement, std::uint64_t hash,
+                          Accepts accepts) noexcept {
+  std::uint64_t at = hash;
+  splitmix64 next{~hash};  // from `hash` itself a node of the key's name draws its points
+  for (int draw = 0; draw <= 64; ++draw) {
+    std::uint32_t const node = placement.owner_index_of(at);
+    if (node != no_node && accepts(node)) return node;
+    at = next();
+  }
+  return no_node;
+}
+}  // namespace detail
+
 /// To a node at random, over and over, drawn from the key's hash as if it were another key, so that
 /// a full node's overflow spreads over all instead of falling on its neighbours (arXiv 1908.08762).
 /// After 64 draws without luck on to the walk, which finds what room there is.
@@ -29,15 +46,30 @@ struct random_jumps {
   template <class Placement, class HasRoom>
   static std::uint32_t find(Placement const& placement, std::uint64_t hash,
                             HasRoom has_room) noexcept {
-    std::uint64_t at = hash;
-    splitmix64 next{~hash};  // from `hash` itself a node of the key's name draws its points
-    for (int draw = 0; draw <= 64; ++draw) {
-      std::uint32_t const node = placement.owner_index_of(at);
-      if (node != no_node && has_room(node)) return node;
-      at = next();
-    }
-    return linear_walk::find(placement, hash, has_room);
+    std::uint32_t const drawn = detail::first_drawn(placement, hash, has_room);
+    return drawn != no_node ? drawn : linear_walk::find(placement, hash, has_room);
   }
 };
+
+namespace detail {
+/// Whether `Overflow` steps through the nodes in an order that depends only on the hash. A cursor
+/// with `first_accepted` does not step.
+template <class Overflow, class Placement>
+concept steps_in_order =
+    (std::is_same_v<Overflow, linear_walk> || std::is_same_v<Overflow, random_jumps>) &&
+    !requires(Placement const& placement, bool (*accepts)(std::uint32_t)) {
+      placement.candidates_of(std::uint64_t{}).first_accepted(accepts);
+    };
+
+/// Calls `stop(node)` in that order, until it returns true.
+template <class Overflow, class Placement, class Stop>
+void visit_in_order(Placement const& placement, std::uint64_t hash, Stop stop) noexcept {
+  if constexpr (std::is_same_v<Overflow, random_jumps>) {
+    if (first_drawn(placement, hash, stop) != no_node) return;
+  }
+  auto at = placement.candidates_of(hash);
+  while (!at.done() && !stop(at.node())) at.advance();
+}
+}  // namespace detail
 
 }  // namespace synod::inline SYNOD_ABI

@@ -58,16 +58,19 @@ class alignas(64) backend_pool : public permit_pool<backend_pool<Policy>> {
     auto backends = shared_array<backend_state>::allocate(capacity);
     auto members = shared_array<std::uint32_t>::allocate(capacity);
     auto hosts = shared_array<outlier_host>::allocate(capacity);
-    if (!backends || !members || !hosts || !policy_.reserve(capacity)) {
+    auto tried = shared_array<bool>::allocate(capacity);
+    if (!backends || !members || !hosts || !tried || !policy_.reserve(capacity)) {
       return {errc::exhausted, "load balancer: out of memory", 0};
     }
     for (std::uint32_t i = 0; i < capacity; ++i) {
       backends[i] = i < backends_.size() ? backends_[i] : backend_state{};
       hosts[i] = i < hosts_.size() ? hosts_[i] : outlier_host{};
+      tried[i] = false;
     }
     backends_ = std::move(backends);
     members_ = std::move(members);
     hosts_ = std::move(hosts);
+    tried_ = std::move(tried);
     mark_changed();
     return {};
   }
@@ -186,19 +189,25 @@ class alignas(64) backend_pool : public permit_pool<backend_pool<Policy>> {
     }
     return false;
   }
-  std::uint32_t best_untried(std::span<std::uint32_t const> tried,
-                             splitmix64& random) const noexcept {
+  void mark_tried(std::span<std::uint32_t const> numbers, bool is_tried) noexcept {
+    for (std::uint32_t const number : numbers) {
+      if (number < capacity()) tried_[number] = is_tried;
+    }
+  }
+  std::uint32_t best_untried(std::span<std::uint32_t const> tried, splitmix64& random) noexcept {
     auto const is_better = [](backend_state const& a, backend_state const& b) {
       if (a.is_well() != b.is_well()) return a.is_well();
       return a.zone != b.zone ? a.zone < b.zone : a.active < b.active;
     };
     std::uint32_t best = no_backend;
-    auto const first = static_cast<std::uint32_t>(random.below(capacity()));  // wins among equals
+    auto number = static_cast<std::uint32_t>(random.below(capacity()));  // wins among equals
+    mark_tried(tried, true);
     for (std::uint32_t i = 0; i < capacity(); ++i) {
-      std::uint32_t const number = (first + i) % capacity();
-      if (!may_be_retried(number) || is_among(tried, number)) continue;
-      if (best == no_backend || is_better(backends_[number], backends_[best])) best = number;
+      bool const leads = best == no_backend || is_better(backends_[number], backends_[best]);
+      if (leads && !tried_[number] && may_be_retried(number)) best = number;
+      if (++number == capacity()) number = 0;
     }
+    mark_tried(tried, false);
     return best;
   }
 
@@ -257,15 +266,24 @@ class alignas(64) backend_pool : public permit_pool<backend_pool<Policy>> {
     }
     share_zones(zones, rules_, loads_);
 
+    std::array<std::uint32_t, max_backend_zones> ends{};  // in `members_`, so far
     std::uint32_t first = 0;
+    for (std::uint32_t zone = 0; zone < max_backend_zones; ++zone) {
+      ends[zone] = first;
+      if (loads_[zone].percent == 0) continue;
+      first += loads_[zone].panic ? zones[zone].all : zones[zone].healthy;
+    }
+    for (std::uint32_t i = 0; i < capacity(); ++i) {
+      std::uint32_t const zone = backends_[i].zone;
+      if (loads_[zone].percent != 0 && may_be_picked(i)) members_[ends[zone]++] = i;
+    }
+
+    first = 0;
     zones_ = 0;
     for (std::uint32_t zone = 0; zone < max_backend_zones; ++zone) {
       groups_[zone] = {};
       if (loads_[zone].percent == 0) continue;
-      std::uint32_t end = first;
-      for (std::uint32_t i = 0; i < capacity(); ++i) {
-        if (backends_[i].zone == zone && may_be_picked(i)) members_[end++] = i;
-      }
+      std::uint32_t const end = ends[zone];
       groups_[zone] = {backends_.data(),  capacity(), members_.data() + first,
                        end - first,       first,      zone,
                        loads_[zone].panic};
@@ -311,6 +329,7 @@ class alignas(64) backend_pool : public permit_pool<backend_pool<Policy>> {
   zone_rules rules_;
   outlier_detector detector_;
   shared_array<outlier_host> hosts_;
+  shared_array<bool> tried_;  // all false outside `best_untried`
   instant swept_at_;
   splitmix64 random_{0};  // as the caller's was when it was last looked
   std::uint32_t size_ = 0;

@@ -113,13 +113,16 @@ class ballot_box {
   }
 
   // A candidate that cannot win any more never can again, so each is ruled out only once. A vote
-  // therefore takes at most three quorum checks on average, however many candidates there are.
+  // therefore takes at most three quorum checks on average, however many candidates there are;
+  // one if it is for the first viable candidate, for one that is ruled out, or for nobody.
   void decide(std::uint32_t choice) noexcept {
-    if (choice != nobody && rule_->accepts(candidates_[choice].votes, {bits_of(choice), {}})) {
+    bool const may_win = choice != nobody && choice >= first_viable_;
+    if (may_win && rule_->accepts(candidates_[choice].votes, {bits_of(choice), {}})) {
       winner_ = choice;
       verdict_ = verdict::won;
       return;
     }
+    if (choice == first_viable_) return;  // its supporters and the pending voters are the same set
     for (; first_viable_ < candidates_.size(); ++first_viable_) {
       std::uint64_t const at_most = candidates_[first_viable_].votes + pending_.votes;
       if (rule_->accepts(at_most, {bits_of(first_viable_), pending_bits_})) return;

@@ -100,6 +100,11 @@ Node const& visible_voter(ring_voter<Node, Name> const& voter) noexcept {
   return *voter.node;
 }
 
+template <class Voter>
+inline constexpr bool is_ring_voter = false;
+template <class Node, class Name>
+inline constexpr bool is_ring_voter<ring_voter<Node, Name>> = true;
+
 template <class Voter, class Given>
 inline constexpr bool is_ring_node_of = false;
 template <class Node, class Name>
