@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: BSL-1.0
 // What tallies and systems keep in order to be fast, against their definitions.
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <map>
@@ -120,5 +121,22 @@ TEST_CASE("a typed tally finds each name and each duplicate, with and without it
     auto twice = names;
     twice.push_back(names[n / 2]);
     CHECK(synod::typed_tally<std::string>::make(twice).error().place == n);
+  }
+}
+
+TEST_CASE("the commit index of many members is found among outliers and equal values",
+          "[quorum][commit_index]") {
+  synod::splitmix64 random{4};
+  for (std::uint64_t round = 0; round < 400; ++round) {
+    std::vector<std::int64_t> values(65 + random.below(300));
+    std::uint64_t const spread = std::uint64_t{1} << (round % 40);
+    for (std::int64_t& value : values) {
+      bool const is_outlier = random.below(20) < round % 3;
+      value = static_cast<std::int64_t>(is_outlier ? random() : random.below(spread));
+    }
+    std::size_t const needed = 1 + random.below(values.size());
+    std::int64_t const got = synod::commit_index(synod::threshold{needed, values.size()}, values);
+    std::sort(values.begin(), values.end());
+    if (got != values[values.size() - needed]) FAIL("round " << round);
   }
 }

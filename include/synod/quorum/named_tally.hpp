@@ -169,7 +169,7 @@ class named_tally {
   static constexpr result<named_tally> make(std::span<Voter const> members) noexcept
     requires std::same_as<System, majority>
   {
-    result<majority> const system = majority::make(members.size());
+    auto const system = majority::make<System>(members.size());  // dependent: compiled on use
     return system ? make(*system, members) : system.error();
   }
 
@@ -203,7 +203,7 @@ class named_tally {
     requires(std::same_as<System, majority> &&
              !std::convertible_to<Range const&, std::span<Voter const>>)
   static constexpr result<named_tally> make(Range const& members) {
-    result<majority> const system = majority::make(std::size(members));
+    auto const system = majority::make<System>(std::size(members));
     return system ? make(*system, members) : system.error();
   }
 

@@ -158,52 +158,76 @@ constexpr Key select_reached(reached<Key>* from, reached<Key>* spare, std::size_
   return none;
 }
 
-// Beyond what fits in registers and a stack: halves the range of the numbers until one is left. As
-// many passes as that range has bits, over any number of members, no memory.
+// A range of numbers that holds the answer, and how many members have one of them.
+template <class Key>
+struct key_range {
+  Key low, high;
+  std::size_t members = 0;
+
+  constexpr bool holds(Key key) const noexcept { return low <= key && key <= high; }
+};
+
+// Beyond what fits on the stack: halves the range of the numbers until one number or few members
+// are left in it. About log n passes, at most two for each bit of the range; no memory.
 template <class Key, class At, class Seen>
-constexpr Key bisect(std::size_t n, At at, Seen nobody, Key none) noexcept {
-  auto const has_reached = [&](Key key) {
-    Seen seen = nobody;
-    for (std::size_t slot = 0; slot < n; ++slot) {
-      seen.see_if(!(at(slot) < key), slot);
-    }
-    return seen.enough();
-  };
-  if (n == 0) return none;
-  Key low = at(0);
-  Key high = low;
+constexpr key_range<Key> narrow_down(std::size_t n, At at, Seen const& nobody) noexcept {
+  key_range<Key> range{at(0), at(0), n};
   for (std::size_t slot = 1; slot < n; ++slot) {
-    low = lower(low, at(slot));
-    high = upper(high, at(slot));
+    range = {lower(range.low, at(slot)), upper(range.high, at(slot)), n};
   }
-  if (!has_reached(low)) return none;
-  while (low < high) {
+  std::size_t above = 0;  // members beyond the range
+  while (range.low < range.high && range.members > most_selected) {
     // At least one up, and without overflow: the distance always fits the unsigned type.
     using distance = std::make_unsigned_t<Key>;
-    auto const apart =
-        static_cast<distance>(static_cast<distance>(high) - static_cast<distance>(low));
-    auto const half = static_cast<distance>(apart / 2 + 1);
-    Key const between = static_cast<Key>(static_cast<distance>(low) + half);
-    if (has_reached(between)) {
-      low = between;
+    auto const low = static_cast<distance>(range.low);
+    auto const apart = static_cast<distance>(static_cast<distance>(range.high) - low);
+    auto const between = static_cast<Key>(low + static_cast<distance>(apart / 2 + 1));
+    Seen seen = nobody;
+    std::size_t not_less = 0;
+    for (std::size_t slot = 0; slot < n; ++slot) {
+      seen.see_if(between <= at(slot), slot);
+      not_less += between <= at(slot);
+    }
+    std::size_t const before = range.members;
+    if (seen.enough()) {
+      range = {between, range.high, not_less - above};
     } else {
-      high = static_cast<Key>(between - 1);
+      range = {range.low, static_cast<Key>(between - 1), before - (not_less - above)};
+      above = not_less;
+    }
+    if (range.members != before) continue;
+    // Half of the range was empty, as it is next to an outlier: skip the whole gap.
+    key_range<Key> const loose = range;
+    range = {loose.high, loose.low, before};
+    for (std::size_t slot = 0; slot < n; ++slot) {
+      if (!loose.holds(at(slot))) continue;
+      range = {lower(range.low, at(slot)), upper(range.high, at(slot)), before};
     }
   }
-  return low;
+  return range;
 }
 
 // The greatest number that a quorum has reached, of `at(slot)` for the slots below n.
 template <class Set, class Key, class System, class At>
 constexpr Key greatest_reached(System const& system, std::size_t n, At at, Key none) noexcept {
-  auto const nobody = nobody_of<Set>(system);
+  auto seen = nobody_of<Set>(system);
   SYNOD_EXPECTS(counting_system<System> || weighing_system<System> || n <= Set::max_slots,
                 "commit_index: more members than the set has room for; use voter_set_for<N>");
-  if (n > most_selected) return bisect(n, at, nobody, none);
-  reached<Key> all[most_selected];  // in use up to n, like the spare room
+  reached<Key> all[most_selected];  // in use up to `kept`, like the spare room
   reached<Key> spare[most_selected];
-  for (std::size_t slot = 0; slot < n && slot < most_selected; ++slot) all[slot] = {at(slot), slot};
-  return select_reached(all, spare, n, nobody, none);
+  std::size_t kept = 0;
+  if (n <= most_selected) {
+    for (; kept < n; ++kept) all[kept] = {at(kept), kept};
+    return select_reached(all, spare, kept, seen, none);
+  }
+  key_range<Key> const range = narrow_down<Key>(n, at, seen);
+  bool const is_found = range.low == range.high;
+  for (std::size_t slot = 0; slot < n; ++slot) {
+    seen.see_if(is_found ? range.low <= at(slot) : range.high < at(slot), slot);
+    if (!is_found && range.holds(at(slot))) all[kept++] = {at(slot), slot};
+  }
+  if (is_found) return seen.enough() ? range.low : none;
+  return select_reached(all, spare, kept, seen, none);
 }
 
 }  // namespace synod::inline SYNOD_ABI::detail
