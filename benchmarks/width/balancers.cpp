@@ -38,6 +38,9 @@ constexpr excuse least_busy{
     "a retry that the policy refuses three times takes the least busy of all others", linear};
 constexpr excuse nginx_order{"nginx's order adds to every backend's rounded sum in each pick",
                              linear};
+constexpr excuse grpc_order{
+    "gRPC's order looks at each backend in turn, and up to 1,000 sit out if one outweighs them all",
+    linear};
 constexpr excuse counts_ejected{"outlier_detector counts the ejected hosts for each ejection",
                                 linear};
 constexpr excuse passes_closed{"each key passes the closed nodes in its own order", linear};
@@ -320,7 +323,7 @@ int main(int count, char** words) {
     policy<synod::weighted_random>(s, "weighted_random", n);
     policy<synod::power_of_two>(s, "power_of_two", n);
     policy<synod::peak_ewma>(s, "peak_ewma", n);
-    policy<synod::static_stride>(s, "static_stride", n, {.start = 12345});
+    policy<synod::static_stride>(s, "static_stride", n, {.start = 12345}, grpc_order);
     policy<synod::smooth_weighted>(s, "smooth_weighted", n, {.start = 12345}, nginx_order);
     policy<synod::least_request>(s, "least_request", n);
     policy<synod::least_request>(s, "least_request, slow start", n, {.slow_start = ramp});

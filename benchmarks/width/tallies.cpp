@@ -3,7 +3,7 @@
 #include <cmath>
 #include <cstddef>
 #include <cstdint>
-#include <functional>
+#include <optional>
 #include <span>
 #include <string>
 #include <utility>
@@ -27,7 +27,8 @@ using width::suite;
 using enum width::growth;
 
 constexpr excuse asks_system{
-    "a system without sums is asked about the whole set, at most once a vote", linear};
+    "the system judges a whole set of voters, once for most votes and never after the decision",
+    linear};
 constexpr excuse only_equality{"a type with only == has to be compared with every other one",
                                linear};
 
@@ -76,14 +77,39 @@ void electorate_votes(suite& s, synod::electorate<uint64_t> const& voters, excus
   }
 }
 
+// Hides the system from the rows, which would otherwise be compiled for each.
+struct any_system {
+  virtual ~any_system() = default;
+  virtual void begin_ballot() = 0;
+  virtual synod::verdict vote(std::span<size_t const> slots, std::span<int const> yes) = 0;
+  virtual synod::verdict now() const = 0;
+  virtual uint64_t commit_index(std::span<uint64_t const> values) const = 0;
+  virtual synod::electorate<uint64_t> electorate(std::vector<uint64_t> const& keys) const = 0;
+};
+
 template <class Set, class System>
-void system_rows(suite& s, std::string const& name, System const& system, excuse tally_known = {},
-                 excuse electorate_known = {}) {
-  size_t const n = system.size();
-  if (!s.begin(name, n)) return;
-  using votes_type = synod::tally<System, Set>;
-  votes_type const empty{system};
-  s.each({"tally constructor", linear}, 16, [&](size_t) { return votes_type{system}; });
+struct system_of final : any_system {
+  explicit system_of(System const& given) : system(given) {}
+
+  void begin_ballot() override { votes.emplace(system); }
+  synod::verdict vote(std::span<size_t const> slots, std::span<int const> yes) override {
+    for (size_t i = 0; i < slots.size(); ++i) width::keep(votes->vote(slots[i], yes[i] != 0));
+    return now();
+  }
+  synod::verdict now() const override { return votes->now(); }
+  uint64_t commit_index(std::span<uint64_t const> values) const override {
+    return synod::commit_index<Set>(system, values);
+  }
+  synod::electorate<uint64_t> electorate(std::vector<uint64_t> const& keys) const override {
+    return synod::electorate<uint64_t>::make(keys, system).value();
+  }
+
+  System const& system;
+  std::optional<synod::tally<System, Set>> votes;
+};
+
+void rows_of(suite& s, any_system& system, size_t n, excuse tally_known, excuse electorate_known) {
+  s.each({"tally constructor", linear}, 16, [&](size_t) { return system.begin_ballot(), 0; });
   auto const mixed = shuffled(n);
   auto const sorted = listed(n, [](size_t i) { return i; });
   struct pattern {
@@ -96,23 +122,30 @@ void system_rows(suite& s, std::string const& name, System const& system, excuse
                            {"tally vote, all yes in order", sorted, n + 1},
                            {"tally vote, all no in order", sorted, 1}}) {
     auto const yes = listed(n, [&](size_t i) { return int{(i + 1) % p.no_every != 0}; });
-    ballot(s, {.operation = p.operation, .known = tally_known}, n, empty,
-           [&](auto& votes, size_t i) { return votes.vote(p.order[i], yes[i] != 0); });
+    s.prepared(
+        {.operation = p.operation, .known = tally_known}, [&] { return system.begin_ballot(), 0; },
+        [&](int) { return system.vote(p.order, yes); }, n);
   }
-  votes_type begun = empty;
-  begun.vote(0, true);
-  s.each({"tally now"}, 64, [&](size_t) { return begun.now(); });
+  s.each({"tally now"}, 64, [&](size_t) { return system.now(); });
 
   auto const spread = listed(n, number_key);
   auto const lagging =
       listed(n, [&](size_t i) -> uint64_t { return i == 0 ? 0 : (1ULL << 50) + mixed[i]; });
   for (auto const* values : {&spread, &lagging}) {
     s.once({values == &spread ? "commit_index" : "commit_index, one laggard", linear},
-           [&] { return synod::commit_index<Set>(system, *values); });
+           [&] { return system.commit_index(*values); });
   }
-  auto const make = [&] { return synod::electorate<uint64_t>::make(spread, system).value(); };
+  auto const make = [&] { return system.electorate(spread); };
   s.once({"electorate make", linear}, make);
   electorate_votes(s, make(), electorate_known);
+}
+
+template <class Set, class System>
+void system_rows(suite& s, std::string const& name, System const& system, excuse tally_known = {},
+                 excuse electorate_known = {}) {
+  system_of<Set, System> erased{system};
+  if (s.begin(name, system.size()))
+    rows_of(s, erased, system.size(), tally_known, electorate_known);
 }
 
 template <size_t Capacity>
@@ -131,7 +164,8 @@ void systems(suite& s, size_t n) {
   system_rows<set>(s, "grid, two columns", synod::grid::make(n / 2, 2).value(), asks_system,
                    asks_system);
 
-  auto const hierarchy = [&](std::string const& name, auto group_of, bool is_weighted) {
+  auto const hierarchy = [&](std::string const& name, size_t (*group_of)(size_t),
+                             bool is_weighted) {
     auto const members = listed(n, [&](size_t i) {
       return synod::grouped{static_cast<std::uint32_t>(group_of(i)), is_weighted ? weights[i] : 1};
     });
@@ -139,12 +173,10 @@ void systems(suite& s, size_t n) {
     system_rows<set>(s, name, make(), {}, asks_system);
     if (s.begin(name, n)) s.once({"make", linear}, make);
   };
-  using grouping = std::function<size_t(size_t)>;
-  hierarchy("hierarchy, a zone of one", grouping{[](size_t i) { return i == 0 ? 2 : i % 2; }},
-            false);
-  hierarchy("hierarchy, groups of three", grouping{[](size_t i) { return number_key(i / 3); }},
-            false);
-  hierarchy("hierarchy, extreme weights", grouping{[](size_t i) { return i % 3; }}, true);
+  hierarchy("hierarchy, a zone of one", [](size_t i) { return i == 0 ? 2 : i % 2; }, false);
+  hierarchy(
+      "hierarchy, groups of three", [](size_t i) -> size_t { return number_key(i / 3); }, false);
+  hierarchy("hierarchy, extreme weights", [](size_t i) { return i % 3; }, true);
 
   size_t const half = n - n / 4;
   system_rows<set>(
@@ -276,9 +308,7 @@ void on_a_ring(suite& s, size_t n) {
 int main(int count, char** words) {
   suite s{count, words};
   for (size_t const n : s.sizes()) {
-    if (n <= 100) {
-      in_place<100>(s, n);
-    } else if (n <= 1000) {
+    if (n <= 1000) {  // only two capacities, for the sake of the compile time
       in_place<1000>(s, n);
     } else {
       in_place<10'000>(s, n);

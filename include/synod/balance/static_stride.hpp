@@ -24,7 +24,8 @@ namespace synod::inline SYNOD_ABI {
 ///
 /// A weight of 0 is not known yet and counts as the mean of those that are. None counts for more
 /// than ten times the mean, nor for less than a hundredth. While fewer than two backends are there,
-/// or no weight is known, it is plain round robin. O(1) on average: ten looks at most.
+/// or no weight is known, it is plain round robin. O(1) on average: about ten looks, but up
+/// to a thousand if a few backends have nearly all the weight.
 class static_stride : public plain_policy {
  public:
   struct options {

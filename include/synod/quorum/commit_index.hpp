@@ -106,8 +106,8 @@ SYNOD_ALWAYS_INLINE constexpr Key reached_by_quorum(System const& system, std::s
 ///
 /// No allocation. Majorities of up to 9 voters: selection networks, without a branch on the data.
 /// Up to 64 members: linear on average for majorities, thresholds and weights; other systems are
-/// asked some 2 log n times. Joint systems: what their halves cost. Beyond 64: about log n passes over
-/// the values; systems in which not only numbers or weights count take a wider set,
+/// asked some 2 log n times. Joint systems: what their halves cost. Beyond 64: about log n passes
+/// over the values; systems in which not only numbers or weights count take a wider set,
 /// `commit_index<voter_set_for<n>>(system, values)`.
 template <class Set = voter_set, class System>
   requires quorum_system<System, Set>

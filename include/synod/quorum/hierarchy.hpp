@@ -30,8 +30,8 @@ struct grouped {
 /// three failures are survived, and a whole group with one more node of each other. Kumar,
 /// Hierarchical Quorum Consensus, IEEE Transactions on Computers 40(9), 1991.
 ///
-/// Up to `Capacity` members, 30 bytes each. Judging takes one step for each distinct group and
-/// weight among 64 consecutive slots.
+/// Up to `Capacity` members, 30 bytes each. Judging is at most linear in the members; those of the
+/// same group and weight are counted up to 64 at a time.
 template <std::size_t Capacity>
 class basic_hierarchy {
   static_assert(Capacity <= max_members, "hierarchy: at most 65535 members");
@@ -109,8 +109,10 @@ class basic_hierarchy {
     std::array<std::uint64_t, Capacity> sums;
     for (std::size_t group = 0; group < groups_; ++group) sums[group] = 0;
     for (std::size_t block = 0; block < blocks_ && word_[block] < Words; ++block) {
+      std::uint64_t const present = set.word(word_[block]) & members_[block];
+      bool const is_single = (members_[block] & (members_[block] - 1)) == 0;
       sums[group_[block]] +=
-          detail::count_bits(set.word(word_[block]) & members_[block]) * weights_[block];
+          (is_single ? present != 0 : detail::count_bits(present)) * weights_[block];
     }
     std::size_t won = 0;
     for (std::size_t group = 0; group < groups_; ++group) won += sums[group] >= needed_[group];
@@ -122,13 +124,13 @@ class basic_hierarchy {
  private:
   friend detail::running_sums<basic_hierarchy>;
 
-  // Slots come in ascending order.
+  // Slots come in ascending order. One joins a recent block if it can.
   constexpr void add(std::size_t slot, std::size_t group, std::uint64_t weight) noexcept {
-    std::size_t block = blocks_;
-    for (std::size_t known = blocks_; known-- > 0 && word_[known] == slot / 64;) {
-      if (group_[known] != group || weights_[known] != weight) continue;
-      block = known;
-      break;
+    constexpr std::size_t recent = 8;
+    std::size_t block = blocks_ > recent ? blocks_ - recent : 0;
+    while (block < blocks_ &&
+           (weights_[block] != weight || group_[block] != group || word_[block] != slot / 64)) {
+      ++block;
     }
     if (block == blocks_) ++blocks_;
     members_[block] |= std::uint64_t{1} << slot % 64;
@@ -138,7 +140,7 @@ class basic_hierarchy {
     block_of_[slot] = static_cast<std::uint16_t>(block);
   }
 
-  // A block is the members with the same group and weight in one word of a set. A member that does
+  // A block holds members with the same group and weight in one word of a set. A member that does
   // not count has weight 0 in group 0.
   std::array<std::uint64_t, Capacity> members_{};  // this and the next three: by block
   std::array<std::uint64_t, Capacity> weights_{};

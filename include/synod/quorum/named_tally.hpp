@@ -66,8 +66,8 @@ constexpr bool holds_exactly(From number) noexcept {
   return static_cast<From>(converted) == number && (converted > To{}) == (number > From{});
 }
 
-template <class Voter, class Given>
-constexpr result<verdict> vote_exactly(auto& votes, Given const& given, bool yes) {
+template <class Voter, class Given, class Made = verdict>
+constexpr result<Made> vote_exactly(auto& votes, Given const& given, bool yes) {
   if constexpr (char_array<Given>) {
     return votes.vote(Voter(given, length_of_text(given)), yes);
   } else {
@@ -131,6 +131,8 @@ template <class System, std::size_t Capacity = voter_set::max_slots, class Voter
 class named_tally {
   static_assert(detail::compares_by_value<Voter>,
                 "typed_tally: pointers to text are compared by address; use std::string_view");
+  // `verdict`, as a dependent type, so that only users compile its `result`.
+  using verdict_type = std::conditional_t<true, verdict, Voter>;
 
  public:
   using votes = tally<System, voter_set_for<Capacity>>;
@@ -169,7 +171,7 @@ class named_tally {
   static constexpr result<named_tally> make(std::span<Voter const> members) noexcept
     requires std::same_as<System, majority>
   {
-    auto const system = majority::make<System>(members.size());  // dependent: compiled on use
+    auto const system = majority::make<System>(members.size());
     return system ? make(*system, members) : system.error();
   }
 
@@ -209,7 +211,7 @@ class named_tally {
 
   /// Records the vote of the node with this name and judges. Errors: `unknown` (no member has it;
   /// place: its `node_id`), and nothing has changed: what a stranger sent, or a name misspelt.
-  constexpr result<verdict> vote(Voter const& voter, bool yes) noexcept {
+  constexpr result<verdict_type> vote(Voter const& voter, bool yes) noexcept {
     std::size_t const slot = slot_of(voter, votes_.system().size());
     if (slot == votes_.system().size()) {
       error stranger{errc::unknown, "named_tally: the voter is not a member", 0};
@@ -220,7 +222,7 @@ class named_tally {
   }
   template <detail::converts_loosely<Voter> Given, class Yes>
     requires(!detail::misspelled_vote<Given, Yes, Voter>)
-  constexpr result<verdict> vote(Given const& voter, Yes yes) {
+  constexpr result<verdict_type> vote(Given const& voter, Yes yes) {
     return detail::vote_exactly<Voter>(*this, voter, yes);
   }
   template <class Given = Voter, class Yes>
