@@ -29,6 +29,9 @@ using enum width::growth;
 constexpr excuse asks_system{
     "the system judges a whole set of voters, once for most votes and never after the decision",
     linear};
+constexpr excuse beyond_the_stack{
+    "above 64 members it takes several passes instead of a copy, since it may not allocate",
+    quadratic};
 constexpr excuse only_equality{"a type with only == has to be compared with every other one",
                                linear};
 
@@ -131,10 +134,9 @@ void rows_of(suite& s, any_system& system, size_t n, excuse tally_known, excuse 
   auto const spread = listed(n, number_key);
   auto const lagging =
       listed(n, [&](size_t i) -> uint64_t { return i == 0 ? 0 : (1ULL << 50) + mixed[i]; });
-  for (auto const* values : {&spread, &lagging}) {
-    s.once({values == &spread ? "commit_index" : "commit_index, one laggard", linear},
-           [&] { return system.commit_index(*values); });
-  }
+  s.once({"commit_index", linear}, [&] { return system.commit_index(spread); });
+  s.once({.operation = "commit_index, one laggard", .job = linear, .known = beyond_the_stack},
+         [&] { return system.commit_index(lagging); });
   auto const make = [&] { return system.electorate(spread); };
   s.once({"electorate make", linear}, make);
   electorate_votes(s, make(), electorate_known);
