@@ -41,6 +41,7 @@ class running_verdict {
  public:
   constexpr verdict now(System const& system) const noexcept {
     if (has_begun_) return verdict_;
+    if (system.is_quorum(Set{})) return verdict::won;
     return system.is_quorum(Set::first(system.size())) ? verdict::pending : verdict::lost;
   }
 
