@@ -50,6 +50,7 @@ constexpr excuse locks{
 template <class Make>
 auto listed(size_t n, Make make) {
   std::vector<decltype(make(uint32_t{}))> all;
+  all.reserve(n);
   for (uint32_t i = 0; i < n; ++i) all.push_back(make(i));
   return all;
 }
@@ -165,15 +166,16 @@ void parts(suite& s, uint32_t n) {
       {.operation = "failure of requests under way on all backends", .known = counts_ejected},
       [&] {
         auto pool = balancer::make(backends).value();
-        return listed(5 * n, [&](uint32_t) { return pool.pick(now, random); });
+        return listed(size_t{5} * n, [&](uint32_t) { return pool.pick(now, random); });
       },
       [](auto& permits) {
         for (auto& permit : permits) permit.finish(call_outcome::failure, now);
         return 0;
       },
-      5 * n);
+      size_t{5} * n);
   auto const make = [&] { return balancer::make(backends).value(); };
-  s.prepared({"reserve", linear}, make, [&](balancer& fresh) { return fresh.reserve(2 * n); });
+  s.prepared({"reserve", linear}, make,
+             [&](balancer& fresh) { return fresh.reserve(size_t{2} * n); });
   balancer idle = make();
   width::keep(idle.load_of_zone(0, now));
   s.each({"state_of, load_of_zone and uneject"}, n, [&](size_t i) {
@@ -231,7 +233,7 @@ void bounded(suite& s, Ring const& ring, Ring const& other) {
         for (uint32_t i = 0; i < 2 * n; ++i) width::keep(fresh.assign("hot"));
         return 0;
       },
-      2 * n);
+      size_t{2} * n);
   auto const place = loads.assign("key");
   s.each({"node_of, items_on, capacity_of and set_open"}, n, [&](size_t i) {
     auto const node = static_cast<uint32_t>(i);

@@ -38,6 +38,7 @@ constexpr excuse only_equality{"a type with only == has to be compared with ever
 template <class Make>
 auto listed(size_t n, Make make) {
   std::vector<decltype(make(n))> all;
+  all.reserve(n);
   for (size_t i = 0; i < n; ++i) all.push_back(make(i));
   return all;
 }

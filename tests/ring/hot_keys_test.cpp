@@ -22,8 +22,10 @@ struct without_skipping : Overflow {};
 template <class Placement>
 Placement numbered_nodes(std::size_t count, std::uint64_t weights) {
   std::vector<std::string> names;
+  names.reserve(count);
   for (std::size_t i = 0; i < count; ++i) names.push_back("node-" + std::to_string(i));
   std::vector<synod::ring_node> nodes;
+  nodes.reserve(count);
   for (std::size_t i = 0; i < count; ++i) {
     nodes.push_back({names[i], 1 / static_cast<double>(1 + (i % weights))});
   }
