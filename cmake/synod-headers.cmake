@@ -903,10 +903,16 @@ set(SYNOD_HEADERS
   synod/ring/batch.hpp
   synod/ring/owner_groups.hpp
   synod/ring/detail/batch_buckets.hpp
-  synod/ring/detail/batch_lanes.hpp
   synod/ring/detail/batch_lookup.hpp
-  synod/ring/detail/batch_md5.hpp
-  synod/ring/detail/batch_rendezvous.hpp
+  synod/ring/detail/bucket_lanes.inc
+  synod/ring/detail/each_path.inc
+  synod/ring/detail/lanes.inc
+  synod/ring/detail/md5_batch.hpp
+  synod/ring/detail/md5_lanes.inc
+  synod/ring/detail/rendezvous_estimates.hpp
+  synod/ring/detail/rendezvous_lanes.inc
+  synod/ring/detail/thinning_lanes.inc
+  synod/ring/detail/vector_path.hpp
   synod/adapters/detail/file_opener.hpp
   synod/adapters/random_bits.hpp
   synod/adapters/files/data_log.hpp
