@@ -324,6 +324,7 @@ set(SYNOD_HEADERS
   synod/raft/recovery.hpp
   synod/raft/removal.hpp
   synod/raft/detail/reports.hpp
+  synod/raft/detail/steady_state.hpp
   synod/raft/role.hpp
   synod/raft/snapshot.hpp
   synod/raft/state.hpp

@@ -6,6 +6,7 @@
 #include <cstdint>
 
 #include "synod/base/abi.hpp"
+#include "synod/base/compiler.hpp"
 #include "synod/base/fixed_vector.hpp"
 #include "synod/base/ids.hpp"
 #include "synod/base/mutant.hpp"
@@ -44,20 +45,14 @@ class durable_index {
   }
 
   /// Takes notice of the watermark; true where `last()` rose.
-  constexpr bool advance_to(durable const& upto, life of) noexcept {
+  SYNOD_ALWAYS_INLINE constexpr bool advance_to(durable const& upto, life of) noexcept {
     if (outstanding_.size() == 1 && upto.covers({of, outstanding_[0].sequence})) {  // usual case
       log_index const before = last_;
       last_ = outstanding_[0].upto;
       outstanding_.pop_back();
       return last_ > before;
     }
-    std::size_t done = 0;
-    while (done < outstanding_.size() && upto.covers({of, outstanding_[done].sequence})) ++done;
-    if (done == 0) return false;
-    bool const rose = outstanding_[done - 1].upto > last_;
-    last_ = outstanding_[done - 1].upto;
-    outstanding_.drop_front(done);
-    return rose;
+    return advance_over_several(upto, of);
   }
 
   /// Visits the outstanding marks, writes counted from `watermark`.
@@ -77,6 +72,16 @@ class durable_index {
     log_index upto;
     friend constexpr bool operator==(mark const&, mark const&) = default;
   };
+
+  SYNOD_NOINLINE constexpr bool advance_over_several(durable const& upto, life of) noexcept {
+    std::size_t done = 0;
+    while (done < outstanding_.size() && upto.covers({of, outstanding_[done].sequence})) ++done;
+    if (done == 0) return false;
+    bool const rose = outstanding_[done - 1].upto > last_;
+    last_ = outstanding_[done - 1].upto;
+    outstanding_.drop_front(done);
+    return rose;
+  }
 
   log_index last_;
   fixed_vector<mark, Marks> outstanding_;

@@ -85,20 +85,26 @@ SYNOD_ALWAYS_INLINE inline std::uint64_t framed_size(payload const& given, auto 
 }
 /// The framed size of each entry, if there are many, all have that size and they fill the bytes;
 /// otherwise 0. Faster than `framed_size`, which must wait for each length field in turn.
-SYNOD_NOINLINE inline std::size_t uniform_size_of_many(payload given) noexcept {
+SYNOD_NOINLINE inline std::size_t uniform_size_of_many(std::span<std::byte const> bytes, std::uint32_t entries) noexcept {
+  payload const given{bytes, entries};
   std::size_t const total = given.bytes.size();
   if (total < entry_header_bytes || total > UINT32_MAX) return 0;
   std::uint32_t const length = framed_length(given.bytes.data());
   std::size_t const size = framed_bytes(length);
   if (length > total || std::uint64_t{size} * given.entries != total) return 0;
-  std::uint32_t differences = 0;
-  SYNOD_UNROLL
-  for (std::size_t i = 1; i < given.entries; ++i)
-    differences |= framed_length(given.bytes.data() + (i * size)) ^ length;
-  return differences == 0 ? size : 0;
+  auto const differs = [&](std::byte const* at) { return framed_length(at) != length; };
+  std::byte const* at = given.bytes.data();
+  for (std::uint32_t left = given.entries / 4; left != 0; --left, at += 4 * size) {
+    if (differs(at) || differs(at + size) || differs(at + (2 * size)) || differs(at + (3 * size)))
+      return 0;
+  }
+  for (std::uint32_t left = given.entries % 4; left != 0; --left, at += size) {
+    if (differs(at)) return 0;
+  }
+  return size;
 }
 SYNOD_ALWAYS_INLINE inline std::size_t uniform_size(payload const& given) noexcept {
-  return given.entries < 8 ? 0 : uniform_size_of_many(given);
+  return given.entries < 8 ? 0 : uniform_size_of_many(given.bytes, given.entries);
 }
 SYNOD_ALWAYS_INLINE inline std::uint64_t framed_size(payload const& given) noexcept {
   if (given.entries == 1 && given.bytes.size() >= entry_header_bytes)

@@ -91,6 +91,28 @@ SYNOD_ALWAYS_INLINE inline bool next_append(auto const& node, std::size_t place,
   return true;
 }
 
+/// Returns false if the entries are being fetched.
+SYNOD_ALWAYS_INLINE inline bool can_read([[maybe_unused]] auto const& node,
+                                         [[maybe_unused]] append_content const& next) noexcept {
+  if constexpr (detail::fetches_entries<std::remove_cvref_t<decltype(node.host.storage())>>) {
+    entry_run const which{{{next.previous.index.value + 1}, next.entry_term}, next.last()};
+    bool const has_bytes = next.count != 0 && next.kind == entry_kind::payload;
+    if (has_bytes && !node.host.storage().fetch_entries(which)) return false;
+  }
+  return true;
+}
+
+SYNOD_ALWAYS_INLINE inline void fill_append(auto const& s, append_content const& next,
+                                            auto& request) noexcept {
+  request.position = {next.previous.index, next.previous.ballot};
+  request.commit =
+      SYNOD_MUTANT(Z04, s.commit, s.commit < next.previous.index ? s.commit : next.previous.index);
+  request.entry_term = next.entry_term;
+  request.kind = next.kind;
+  request.count = next.count;
+  s.quorums.add_hashes(request);
+}
+
 /// Sends an append. Returns false if its entries are being fetched, or if they were compacted: then
 /// it starts a snapshot.
 inline bool send_append(auto& node, std::size_t place, bool with_entries) noexcept {
@@ -99,21 +121,10 @@ inline bool send_append(auto& node, std::size_t place, bool with_entries) noexce
     start_snapshot(node, place);
     return false;
   }
-  if constexpr (detail::fetches_entries<std::remove_cvref_t<decltype(node.host.storage())>>) {
-    entry_run const which{{{next.previous.index.value + 1}, next.entry_term}, next.last()};
-    bool const has_bytes = next.count != 0 && next.kind == entry_kind::payload;
-    if (has_bytes && !node.host.storage().fetch_entries(which)) return false;
-  }
+  if (!can_read(node, next)) return false;
   if (with_entries) node.state.peers[place].sent(next.last());
   node.send(node.peer(place), node.needs_nothing(), message_type::append, [&](auto& request) {
-    request.position = {next.previous.index, next.previous.ballot};
-    request.commit = SYNOD_MUTANT(
-        Z04, node.state.commit,
-        node.state.commit < next.previous.index ? node.state.commit : next.previous.index);
-    request.entry_term = next.entry_term;
-    request.kind = next.kind;
-    request.count = next.count;
-    node.state.quorums.add_hashes(request);
+    fill_append(node.state, next, request);
     if (next.kind == entry_kind::configuration) {
       auto const carried = node.host.storage().configuration_before({next.last().value + 1});
       if (carried) request.who = carried->who;
@@ -148,8 +159,9 @@ SYNOD_NOINLINE bool is_losing_its_vote(auto const& node, std::size_t place) noex
                       false);
 }
 
-/// Sends the follower its missing entries, up to the in-flight limits.
-SYNOD_ALWAYS_INLINE inline void replicate_to(auto& node, std::size_t place) noexcept {
+/// Sends the follower its missing entries, up to the in-flight limits. Like other functions that
+/// the fast paths call, it takes a copy of `node`, so that theirs can stay in registers.
+SYNOD_NOINLINE void replicate_to(auto node, std::size_t place) noexcept {
   auto const& s = node.state;
   progress const& peer = s.peers[place];
   if (!s.all_vote && is_losing_its_vote(node, place)) return;
@@ -163,7 +175,7 @@ inline void replicate_to_all(auto& node) noexcept {
 
 /// For `options::broadcasts_commits`. A follower that has not been sent the committed entries yet
 /// gets the commit index with them.
-SYNOD_NOINLINE void broadcast_commit(auto& node) noexcept {
+SYNOD_NOINLINE void broadcast_commit(auto node) noexcept {
   auto const& s = node.state;
   node.for_each_peer([&](std::size_t place) {
     progress const& peer = s.peers[place];
@@ -294,6 +306,18 @@ SYNOD_NOINLINE void reject_append(auto& node, node_id to, auto const& request,
   });
 }
 
+/// The log matches the leader's up to `matched`: adopts the leader's commit index, and replies.
+SYNOD_ALWAYS_INLINE inline void accept_append(auto& node, node_id from, auto const& request,
+                                              log_index matched) noexcept {
+  auto& s = node.state;
+  log_index const match = SYNOD_MUTANT(R06, matched, s.log.last_index());
+  log_index const commit = request.commit < match ? request.commit : match;
+  bool const rose = commit > s.commit;
+  if (rose) s.commit = commit;
+  node.acknowledge(from, SYNOD_MUTANT(R10, matched, s.log.last_index()));
+  if (rose) node.host.decided(s.commit);
+}
+
 SYNOD_NOINLINE void handle_append(auto& node, node_id from, auto const& request) noexcept {
   auto& s = node.state;
   if (request.term < s.term) [[unlikely]] {  // the reply only reports the newer term
@@ -314,12 +338,7 @@ SYNOD_NOINLINE void handle_append(auto& node, node_id from, auto const& request)
     return reject_append(node, from, request, v.reject_hint);
   }
   append_missing(node, request, v);
-  log_index const match = SYNOD_MUTANT(R06, v.match, s.log.last_index());
-  log_index const commit = request.commit < match ? request.commit : match;
-  bool const rose = commit > s.commit;
-  if (rose) s.commit = commit;
-  node.acknowledge(from, SYNOD_MUTANT(R10, v.match, s.log.last_index()));
-  if (rose) node.host.decided(s.commit);
+  accept_append(node, from, request, v.match);
 }
 
 // --- receiving the reply ---
@@ -344,6 +363,19 @@ SYNOD_ALWAYS_INLINE inline bool advance_commit(state<System, N>& s, log_index ma
   return true;
 }
 
+SYNOD_ALWAYS_INLINE inline void handle_acknowledgement(auto& node, std::size_t place,
+                                                       log_index match) noexcept {
+  auto& s = node.state;
+  progress& peer = s.peers[place];
+  if (match > s.log.last_index() || !peer.acknowledged(match)) return;
+  bool const can_take_over = node.peer(place) == s.successor && match == s.log.last_index();
+  if (can_take_over) heartbeat_at_once(s, node.now);  // the heartbeat sends timeout_now
+  bool const rose = may_commit(node.host) && advance_commit(s, match);
+  if (SYNOD_MUTANT(Z06, false, match == s.term_start)) peer.sent(s.log.last_index());
+  if (peer.next_index <= s.log.last_index()) replicate_to(node, place);
+  if (rose) announce_commit(node);
+}
+
 inline void handle_append_reply(auto& node, std::size_t place, auto const& reply) noexcept {
   auto& s = node.state;
   progress& peer = s.peers[place];
@@ -361,13 +393,8 @@ inline void handle_append_reply(auto& node, std::size_t place, auto const& reply
     if (peer.rejected(rejected, node.log().last_at_most(reply.position).index)) {
       replicate_to(node, place);
     }
-  } else if (match <= s.log.last_index() && peer.acknowledged(match)) {
-    bool const can_take_over = node.peer(place) == s.successor && match == s.log.last_index();
-    if (can_take_over) heartbeat_at_once(s, node.now);  // the heartbeat sends timeout_now
-    bool const rose = may_commit(node.host) && advance_commit(s, match);
-    if (SYNOD_MUTANT(Z06, false, match == s.term_start)) peer.sent(s.log.last_index());
-    replicate_to(node, place);
-    if (rose) announce_commit(node);
+  } else {
+    handle_acknowledgement(node, place, match);
   }
 }
 

@@ -47,6 +47,7 @@
 #include "synod/raft/detail/follower_read.hpp"
 #include "synod/raft/detail/host_checks.hpp"
 #include "synod/raft/detail/reports.hpp"
+#include "synod/raft/detail/steady_state.hpp"
 #include "synod/raft/hard_state.hpp"
 #include "synod/raft/heartbeat.hpp"
 #include "synod/raft/invariants.hpp"
@@ -168,43 +169,21 @@ class core {
   /// Handles a message, which may be stale, duplicated or from any sender. While 64 writes are
   /// outstanding, a message that would need a write is dropped, as if lost.
   template <log_host<core> Host>
-  void step(received<message> const& event, instant now, Host& host) noexcept {
+  SYNOD_ALWAYS_INLINE void step(received<message> const& event, instant now, Host& host) noexcept {
     if (!is_running()) [[unlikely]]
       return;
-    auto const& read = messages::read(event.message);
-    auto const drop = [&](errc code, char const* what) {
-      detail::report_drop(host, event.from, {code, what});
-    };
-    if (!read) [[unlikely]]
-      return drop(errc::unknown, "raft: the message policy cannot read the message");
-    if (event.from == s_.options.self) [[unlikely]]
-      return drop(errc::duplicate, "raft: the sender has this node's ID");
-    own_message const& f = *read;
-    if (!plausible(f, event.entries, event.bytes, elections::entries_also_in)) [[unlikely]] {
-      if (!detail::needs_no_omitted_field(f, event.entries, event.bytes, elections::entries_also_in,
-                                          snapshot_reader<storage>))
-        return drop(errc::refused, "raft: the message is malformed, or does not match its payload");
+    if (auto const& read = messages::read(event.message)) [[likely]] {
+      [[maybe_unused]] auto const report = detail::report_changes(s_, host);
+      if (detail::try_steady_state(step_context<Config, Host>{s_, host, now}, event, *read)) [[likely]] return;
     }
-    [[maybe_unused]] auto const report = detail::report_changes(s_, host);
-    step_context<Config, Host> node{s_, host, now};
-    bool const asks = f.type == message_type::vote || f.type == message_type::pre_vote;
-    if (asks && !is_by_transfer(f) && in_lease(node)) return reject_vote(node, event.from, f);
-    if (!snapshot_reader<storage> && f.type == message_type::snapshot)
-      return drop(errc::refused, "raft: the storage cannot install a snapshot");
-    if (s_.writes.full() && (f.term > s_.term || needs_write(f.type))) [[unlikely]]
-      return detail::report_drop(host, event.from, detail::rejections::too_many_writes.why);
-    if (f.term > s_.term && !names_next_term(f)) [[unlikely]]
-      enter_term(node, f.term);
-    if (f.type == message_type::append) return handle_append(node, event.from, f);
-    if (is_reply(f.type)) return handle_reply(node, event.from, f);
-    handle_request(node, event.from, f);
+    handle_message({event.from, event.message, event.entries, event.bytes}, now, host);
   }
 
   /// Handles a completed write, which counts as this node's own acknowledgement, or as its own
   /// vote.
   template <log_host<core> Host>
-  void step(persisted const& event, instant now, Host& host) noexcept {
-    if (!is_running() || !s_.writes.persisted(event.done)) return;
+  SYNOD_ALWAYS_INLINE void step(persisted const& event, instant now, Host& host) noexcept {
+    if (!is_running() || !s_.writes.persisted(event.done)) [[unlikely]] return;
     [[maybe_unused]] auto const report = detail::report_changes(s_, host);
     // Completed writes make more entries durable.
     bool const rose = s_.on_disk.advance_to(s_.writes.upto(), s_.writes.latest().life);
@@ -214,8 +193,7 @@ class core {
       if (rose && may_commit(host) && advance_commit(s_, s_.on_disk.last())) announce_commit(node);
       schedule_change(node);
     } else if (s_.role == role::candidate && s_.term_is_durable() && !s_.writes.full()) {
-      step_context<Config, Host> node{s_, host, now};
-      elections_.on_persisted(node);
+      count_own_vote(step_context<Config, Host>{s_, host, now});
     }
   }
 
@@ -246,16 +224,12 @@ class core {
 
   /// A leader appends the entries; any other node refuses and reports the leader, if known.
   template <log_host<core> Host>
-  void step(propose const& proposal, instant now, Host& host) noexcept {
+  SYNOD_ALWAYS_INLINE void step(propose const& proposal, instant now, Host& host) noexcept {
     SYNOD_EXPECTS(proposal.count != 0, "raft: a proposal of no entries");
     expect_started();
-    if (auto const* const no = detail::rejection_of(s_, proposal))
+    if (auto const* const no = detail::rejection_of(s_, proposal)) [[unlikely]]
       return refuse(host, proposal.id, *no);
-    step_context<Config, Host> node{s_, host, now};
-    log_position const first{next(s_.log.last_index()), s_.term};
-    node.append({first, {s_.log.last_index().value + proposal.count}, entry_kind::payload});
-    host.appended(proposal.id, first);
-    replicate_to_all(node);
+    detail::append_proposal(step_context<Config, Host>{s_, host, now}, proposal);
   }
 
   /// A leader begins a membership change; it or a later leader completes it (members.hpp). If
@@ -434,13 +408,39 @@ class core {
     detail::refuse(host, id, no, detail::whom_to_ask(s_));
   }
 
-  /// Whether handling this message type may write even if the term is unchanged. Pre-votes never
-  /// write, but are included: a node that could not persist a vote should not promise one.
-  bool needs_write(message_type type) const noexcept {
-    if (type == message_type::confirm) return !s_.vote;  // `follow_leader` records one
-    return type != message_type::append_reply && type != message_type::confirm_reply &&
-           type != message_type::snapshot_reply && type < message_type::read_index_reply;
+  template <class Host>
+  SYNOD_NOINLINE void handle_message(received<message> const& event, instant now,
+                                     Host& host) noexcept {
+    auto const& read = messages::read(event.message);
+    auto const drop = [&](errc code, char const* what) {
+      detail::report_drop(host, event.from, {code, what});
+    };
+    if (!read) [[unlikely]]
+      return drop(errc::unknown, "raft: the message policy cannot read the message");
+    if (event.from == s_.options.self) [[unlikely]]
+      return drop(errc::duplicate, "raft: the sender has this node's ID");
+    own_message const& f = *read;
+    if (!plausible(f, event.entries, event.bytes, elections::entries_also_in)) [[unlikely]] {
+      if (!detail::needs_no_omitted_field(f, event.entries, event.bytes, elections::entries_also_in,
+                                          snapshot_reader<storage>))
+        return drop(errc::refused, "raft: the message is malformed, or does not match its payload");
+    }
+    [[maybe_unused]] auto const report = detail::report_changes(s_, host);
+    step_context<Config, Host> node{s_, host, now};
+    bool const asks = f.type == message_type::vote || f.type == message_type::pre_vote;
+    if (asks && !is_by_transfer(f) && in_lease(node)) return reject_vote(node, event.from, f);
+    if (!snapshot_reader<storage> && f.type == message_type::snapshot)
+      return drop(errc::refused, "raft: the storage cannot install a snapshot");
+    if (s_.writes.full() && (f.term > s_.term || detail::needs_write(s_, f.type))) [[unlikely]]
+      return detail::report_drop(host, event.from, detail::rejections::too_many_writes.why);
+    if (f.term > s_.term && !names_next_term(f)) [[unlikely]]
+      enter_term(node, f.term);
+    if (f.type == message_type::append) return handle_append(node, event.from, f);
+    if (is_reply(f.type)) return handle_reply(node, event.from, f);
+    handle_request(node, event.from, f);
   }
+
+  SYNOD_NOINLINE void count_own_vote(auto node) noexcept { elections_.on_persisted(node); }
 
   /// Handles all requests except appends. They are rare, so they are kept off the hot path.
   SYNOD_NOINLINE void handle_request(auto& node, node_id from, own_message const& f) noexcept {

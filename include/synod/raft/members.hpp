@@ -168,11 +168,8 @@ inline void continue_change(auto& node) noexcept {
   }
 }
 
-/// If the next configuration is ready, schedules an immediate heartbeat to append it. The current
-/// step cannot append: it may already have sent messages, and a step must write before it sends.
-inline void schedule_change(auto& node) noexcept {
+SYNOD_NOINLINE void schedule_if_ready(auto node) noexcept {
   auto& s = node.state;
-  if (s.all_vote) return;
   auto const next = next_configuration(s, node.now);
   if (!next) return;
   // Without a possible successor, replies and heartbeats would trigger each other forever.
@@ -180,6 +177,11 @@ inline void schedule_change(auto& node) noexcept {
                          (s.transfer_heartbeats_left == 0 &&
                           best_successor(s, node.now, s.options.election_timeout) != node_id{});
   if (SYNOD_MUTANT(hastens_in_vain, can_go_on, true)) heartbeat_at_once(s, node.now);
+}
+/// If the next configuration is ready, schedules an immediate heartbeat to append it. The current
+/// step cannot append: it may already have sent messages, and a step must write before it sends.
+SYNOD_ALWAYS_INLINE inline void schedule_change(auto& node) noexcept {
+  if (!node.state.all_vote) schedule_if_ready(node);
 }
 
 }  // namespace synod::inline SYNOD_ABI::raft

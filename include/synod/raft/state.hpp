@@ -164,11 +164,16 @@ bool is_heard(state<System, N> const& s, std::size_t place, instant now) noexcep
   return now - s.last_contact[place] <= s.options.election_timeout;
 }
 
-/// Slow path of `reached_by_quorum`: some members do not vote, or the configuration is joint.
+/// Slow path of `reached_by_quorum`: any group but three voters.
 template <class Value, class System, class Has, std::size_t N>
 SYNOD_NOINLINE Value reached_by_voters(state<System, N> const& s, Has has) noexcept {
   // At least 9, only to silence a false warning of g++ about bounds in `commit_index`.
   std::array<Value, (N < 9 ? 9 : N)> reached;
+  if (s.all_vote) {
+    for (std::size_t slot = 0; slot < s.member_count(); ++slot) reached[slot] = has(slot);
+    return commit_index(s.quorums.when_all_vote(s.member_count()),
+                        std::span<Value const>{reached.data(), s.member_count()});
+  }
   auto const voters = s.in_force.who.voters();
   for (std::size_t slot = 0; slot < voters.size(); ++slot) {
     reached[slot] = has(s.in_force.who.place_of(voters[slot]));
@@ -179,18 +184,12 @@ SYNOD_NOINLINE Value reached_by_voters(state<System, N> const& s, Has has) noexc
 
 /// Returns the highest value reached by a commit quorum; peers are at `of(place)`, self at `own`.
 template <class Value, class System, class Of, std::size_t N>
-inline Value reached_by_quorum(state<System, N> const& s, Value own, Of of) noexcept {
+SYNOD_ALWAYS_INLINE inline Value reached_by_quorum(state<System, N> const& s, Value own, Of of) noexcept {
   auto const has = [own, of, self = s.own_place()](std::size_t place) {
     return place == self ? own : of(place);
   };
-  if (!s.all_vote) return reached_by_voters<Value>(s, has);
-  if (s.member_count() == 3) {  // fast path
-    return commit_index(s.quorums.when_all_vote(3), std::array<Value, 3>{has(0), has(1), has(2)});
-  }
-  std::array<Value, (N < 9 ? 9 : N)> reached;
-  for (std::size_t slot = 0; slot < s.member_count(); ++slot) reached[slot] = has(slot);
-  return commit_index(s.quorums.when_all_vote(s.member_count()),
-                      std::span<Value const>{reached.data(), s.member_count()});
+  if (!s.all_vote || s.member_count() != 3) return reached_by_voters<Value>(s, has);
+  return commit_index(s.quorums.when_all_vote(3), std::array<Value, 3>{has(0), has(1), has(2)});
 }
 
 }  // namespace synod::inline SYNOD_ABI::raft

@@ -72,7 +72,7 @@ struct step_context {
     }
     host.write(b, id);
     if (is_new_term && SYNOD_MUTANT(R21, true, false))
-      fail_reads(detail::rejections::lost_leader, state.leader);
+      step_context{*this}.fail_reads(detail::rejections::lost_leader, state.leader);
   }
   SYNOD_NOINLINE void write_hard_state() noexcept {
     batch b;
@@ -103,31 +103,44 @@ struct step_context {
   /// For a leader's requests: its term is already durable.
   write_id needs_nothing() const noexcept { return state.writes.nothing(); }
 
-  /// Sends a message in the current term, with the fields that `fill` sets. The message is held
-  /// back until the write `needs` is durable.
+  /// Returns a function that builds a message in the current term, with the fields that `fill` sets.
   template <class Fill>
-  void send(node_id to, write_id needs, message_type type, Fill&& fill) const noexcept {
-    auto const build = [&] {
+  auto builder(message_type type, Fill const& fill) const noexcept {
+    return [term = state.term, type, &fill] {
       own_message f;
       f.type = type;
-      f.term = state.term;
+      f.term = term;
       fill(f);
       return f;
     };
-    if constexpr (!std::same_as<message, own_message>) {
-      own_message const built = build();
+  }
+  /// Returns such a message, which is held back until the write `needs` is durable.
+  template <class Fill>
+  SYNOD_ALWAYS_INLINE sealed<message> seal(write_id needs, message_type type,
+                                           Fill const& fill) const noexcept {
+    if constexpr (std::same_as<message, own_message>) {
+      return {builder(type, fill), needs};
+    } else {
+      own_message const built = builder(type, fill)();
       message const made = messages::make(built);
       if (type == message_type::snapshot || built.kind != entry_kind::payload) [[unlikely]]
         detail::expect_rare_fields<messages>(built, made);
-      host.send(to, sealed<message>{made, needs});
-    } else if constexpr (requires { host.emplace_message(to, needs, build); }) {
-      host.emplace_message(to, needs, build);
+      return {made, needs};
+    }
+  }
+  /// Sends what `seal` returns, but lets the host build it in place if it can.
+  template <class Fill>
+  SYNOD_ALWAYS_INLINE void send(node_id to, write_id needs, message_type type,
+                                Fill const& fill) const noexcept {
+    if constexpr (std::same_as<message, own_message> &&
+                  requires { host.emplace_message(to, needs, builder(type, fill)); }) {
+      host.emplace_message(to, needs, builder(type, fill));
     } else {
-      host.send(to, sealed<message>{build, needs});
+      host.send(to, seal(needs, type, fill));
     }
   }
   /// Acknowledges an append or a complete snapshot: the log matches the leader's up to `last`.
-  void acknowledge(node_id to, log_index last) const noexcept {
+  SYNOD_ALWAYS_INLINE void acknowledge(node_id to, log_index last) const noexcept {
     send(to, SYNOD_MUTANT(Z01, needs_all_writes(), needs_term()), message_type::append_reply,
          [&](own_message& reply) {
            reply.yes = true;

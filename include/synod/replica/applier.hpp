@@ -84,7 +84,7 @@ class applier {
   /// Applies stored entries up to `upto`. Returns an error if the machine has halted, or could not
   /// be restored from the snapshot that replaces compacted entries.
   template <class Tell, class Observer>
-  error apply(log_index upto, Store const& store, Tell&& tell, Observer& observer) noexcept {
+  SYNOD_ALWAYS_INLINE error apply(log_index upto, Store const& store, Tell&& tell, Observer& observer) noexcept {
     while (applied_ < upto && !must_yield(observer)) {
       log_index const first = next(applied_);
       std::optional<entry_run> stored = store.run_at(first);
@@ -99,15 +99,12 @@ class applier {
       // `one_piece` limits the run to the entries that the store can return in one read.
       entry_run piece = one_piece(
           store, {{first, stored->first.ballot}, std::min(stored->last, upto), stored->kind});
-      if (piece.kind == entry_kind::payload) {
+      if (piece.kind == entry_kind::payload) [[likely]] {
         if (error const why = apply_payload(piece, store, tell, observer); why.code != errc::ok) {
           return why;
         }
       } else {
-        for (log_index i = first; i <= piece.last; i = next(i)) {
-          notify_applied(i, {}, observer);
-          answer_waiting(i, piece.first.ballot, 0, tell);
-        }
+        pass_over(first, piece.last, piece.first.ballot, tell, observer);
       }
       applied_ = piece.last;
       fit_buffer();
@@ -320,31 +317,71 @@ class applier {
     return budget != nullptr && SYNOD_MUTANT(commands_never_yield, budget->is_spent(), false);
   }
 
+  struct cursor {
+    payload_reader reader;
+    log_index index;                 // of the next command
+    std::size_t response_bytes = 0;  // of the latest one
+    std::size_t bytes = 0;           // of all so far, if there is a budget
+    error halt = {};
+  };
+
   /// Shortens `piece` to what the budget allowed. If the machine halts, its response is dropped:
   /// other nodes may have executed the command.
   template <class Tell, class Observer>
-  error apply_payload(entry_run& piece, Store const& store, Tell& tell,
+  SYNOD_ALWAYS_INLINE error apply_payload(entry_run& piece, Store const& store, Tell& tell,
                       Observer& observer) noexcept {
     std::optional<payload> entries = store.read(piece);
     if constexpr (fallible_store<Store>) {
       if (!entries && store.failure()) return store.failure()->why;
     }
     SYNOD_EXPECTS(entries.has_value(), "replica: a decided payload is not in the store");
-    payload_reader reader(*entries);
-    log_index i = piece.first.index;
-    std::size_t size = 0;
-    error halt;
-    turn_budget* const budget = detail::budget_of(observer);
-    [[maybe_unused]] std::size_t bytes = 0;
-    if (budget != nullptr) budget->begin_steps();
-    auto const has_more = [&] { return !reader.done() && !must_yield(observer); };
-    auto const apply_next = [&] {
-      std::span<std::byte const> const command = reader.next();
-      size = machine_.apply(i, command, response_);
-      if constexpr (may_halt<Machine>) halt = machine_.halted();
-      if (halt.code != errc::ok) return false;
-      if constexpr (detail::has_budget<Observer>) {  // otherwise this lambda is not inlined
-        if (budget != nullptr) {
+    if (turn_budget* const budget = detail::budget_of(observer)) budget->begin_steps();
+    cursor at{payload_reader(*entries), piece.first.index};
+    if (!waiting_.empty()) answer_commands(at, piece.last, piece.first.ballot, tell, observer);
+    while (has_more(at, observer)) apply_next(at, observer);
+    if (may_halt<Machine> && at.halt.code != errc::ok) return at.halt;
+    piece.last = previous(at.index);
+    commands_ += piece.length();
+    if constexpr (takes_snapshots)
+      snapshots_.applied(detail::budget_of(observer) != nullptr ? at.bytes : entries->bytes.size());
+    return {};
+  }
+  /// Applies commands of `term` for as long as proposals wait.
+  template <class Tell, class Observer>
+  SYNOD_ALWAYS_INLINE void answer_commands(cursor& at, log_index last, ballot term, Tell& tell,
+                                           Observer& observer) noexcept {
+    struct completer {  // a lambda cannot be forced inline
+      applier& self;
+      cursor& at;
+      Tell& tell;
+      Observer& observer;
+
+      SYNOD_ALWAYS_INLINE bool operator()(requester const& who, std::uint32_t offset) const {
+        if (must_yield(observer) || !self.apply_next(at, observer)) return false;
+        tell(who, self.response(offset, at.response_bytes));
+        return true;
+      }
+    };
+    while (has_more(at, observer) && !waiting_.empty()) {
+      waiting_.complete_run(at.index, last, term, completer{*this, at, tell, observer},
+                            answer_with(0, tell));
+      if (!has_more(at, observer) || !apply_next(at, observer)) [[likely]]
+        return;
+      answer_waiting(previous(at.index), term, at.response_bytes, tell);
+    }
+  }
+  SYNOD_ALWAYS_INLINE static bool has_more(cursor const& at, auto& observer) noexcept {
+    return !at.reader.done() && at.halt.code == errc::ok && !must_yield(observer);
+  }
+  /// Returns false if the machine has halted.
+  template <class Observer>
+  SYNOD_ALWAYS_INLINE bool apply_next(cursor& at, Observer& observer) noexcept {
+    std::span<std::byte const> const command = at.reader.next();
+    at.response_bytes = machine_.apply(at.index, command, response_);
+    if constexpr (may_halt<Machine>) at.halt = machine_.halted();
+    if (at.halt.code != errc::ok) return false;
+    if constexpr (detail::has_budget<Observer>) {
+      if (turn_budget* const budget = observer.budget()) {
           std::size_t const kind = detail::call_kind(machine_, command);
           duration took = budget->end_step(command);
           if constexpr (requires { observer.synod_database(); }) {
@@ -353,33 +390,21 @@ class applier {
           }
           budget->costs().add(kind, took, budget->last_step_end());
           pending_.on_applied(kind);
-          bytes += framed_bytes(command.size());
+          at.bytes += framed_bytes(command.size());
         }
       }
-      notify_applied(i, command, observer);
-      i = next(i);
-      return true;
-    };
-    auto const complete = [&](requester const& who, std::uint32_t offset) {
-      if (must_yield(observer) || !apply_next()) return false;
-      tell(who, response(offset, size));
-      return true;
-    };
-    while (has_more() && !waiting_.empty()) {
-      waiting_.complete_run(i, piece.last, piece.first.ballot, complete, answer_with(0, tell));
-      if (halt.code != errc::ok) return halt;
-      if (!has_more()) break;
-      if (!apply_next()) return halt;
-      answer_waiting(previous(i), piece.first.ballot, size, tell);
+    notify_applied(at.index, command, observer);
+    at.index = next(at.index);
+    return true;
+  }
+  /// For entries without a command.
+  template <class Tell, class Observer>
+  SYNOD_NOINLINE void pass_over(log_index first, log_index last, ballot term, Tell tell,
+                                Observer& observer) noexcept {
+    for (log_index i = first; i <= last; i = next(i)) {
+      notify_applied(i, {}, observer);
+      answer_waiting(i, term, 0, tell);
     }
-    while (has_more()) {
-      if (!apply_next()) return halt;
-    }
-    piece.last = previous(i);
-    commands_ += piece.length();
-    if constexpr (takes_snapshots)
-      snapshots_.applied(budget != nullptr ? bytes : entries->bytes.size());
-    return {};
   }
 
   template <class Observer>
@@ -391,15 +416,15 @@ class applier {
     }
   }
   template <class Tell>
-  auto answer_with(std::size_t response_bytes, Tell& tell) const noexcept {
+  auto answer_with(std::size_t response_bytes, Tell const& tell) const noexcept {
     return
-        [this, response_bytes, &tell](requester const& who, std::uint32_t offset, bool same_entry) {
+        [this, response_bytes, tell](requester const& who, std::uint32_t offset, bool same_entry) {
           tell(who, same_entry ? response(offset, response_bytes) : superseded(offset));
         };
   }
   template <class Tell>
   SYNOD_NOINLINE void answer_waiting(log_index i, ballot term, std::size_t response_bytes,
-                                     Tell& tell) noexcept {
+                                     Tell tell) noexcept {
     waiting_.applied({i, term}, answer_with(response_bytes, tell));
   }
   static answer superseded(std::uint32_t offset) noexcept {

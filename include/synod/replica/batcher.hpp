@@ -88,6 +88,12 @@ class batcher {
   SYNOD_ALWAYS_INLINE bool add(requester const& who, payload entries) {
     std::size_t const bytes = entries.bytes.size();
     if (max_bytes_ - bytes_.size() < bytes || max_bytes_ < bytes) return false;
+    push(who, entries);
+    return true;
+  }
+  /// Queues a proposal that is known to fit.
+  SYNOD_ALWAYS_INLINE void push(requester const& who, payload entries) {
+    std::size_t const bytes = entries.bytes.size();
     bytes_.append(entries.bytes.data(), bytes);
     collected_proposal& added = proposals_.extend();
     // By field, which avoids a load stall.
@@ -95,7 +101,6 @@ class batcher {
     added.entries = entries.entries;
     added.bytes = bytes;
     entries_ += entries.entries;
-    return true;
   }
 
   /// Whether the queued proposals should be proposed now.

@@ -64,7 +64,7 @@ class core_host {
   /// and supplies the sizes that the event omits. An unframed proposal is a contract violation; a
   /// message with such entries is dropped.
   template <class Event, class Sink>
-  void step(Event const& event, payload content, instant now, Sink&& sink,
+  SYNOD_ALWAYS_INLINE void step(Event const& event, payload const& content, instant now, Sink&& sink,
             [[maybe_unused]] std::source_location by = std::source_location::current()) noexcept {
     using sink_type = std::remove_reference_t<Sink>;
     constexpr auto wrong = detail::wrong_sink_hook<sink_type, Core, Event>();
@@ -112,10 +112,10 @@ class core_host {
                                              sink_type>) != 0);
     bool completed = false;
     while (std::optional<completion> done = store_->poll(now)) {
-      step(persisted{*done}, {}, now, sink);
+      step(persisted{*done}, no_content, now, sink);
       completed = true;
     }
-    if (completed) release();
+    if (completed && !held_.empty()) release();
     look_for_failure(now, sink);
     return completed;
   }
@@ -149,6 +149,8 @@ class core_host {
     return id;
   }
 
+  static constexpr payload no_content{};
+
   struct held_message {
     node_id to;
     sealed<message> what;
@@ -158,16 +160,17 @@ class core_host {
   struct plain_effects {
     core_host& self;
     Sink& sink;
-    payload content;
+    payload const& content;
     bool may_be_rejected = false;  // this step's write
 
     SYNOD_ALWAYS_INLINE void write(typename Core::batch const& batch, write_id id) noexcept {
-      self.store_->write(batch, content, id);
+      // By field: a wider load of what the caller has just stored would stall.
+      self.store_->write(batch, {{content.bytes.data(), content.bytes.size()}, content.entries}, id);
       if constexpr (on_log) may_be_rejected = batch.chunk || batch.who;
     }
     SYNOD_ALWAYS_INLINE void send(node_id to, sealed<message> const& m) noexcept {
       // `open` returns null until the writes that the message depends on are durable.
-      if (message const* const open = m.open(self.core_.durable_upto())) {
+      if (message const* const open = m.open(self.core_.durable_upto())) [[likely]] {
         self.transmit(to, *open);
       } else {
         held_message& held = self.held_.extend();
@@ -270,19 +273,19 @@ class core_host {
   template <class Sink>
   SYNOD_COLD SYNOD_NOINLINE void fail(instant now, Sink& sink) noexcept {
     failed_write const failure = *store_->failure();
-    effects<Sink> host{plain_effects<Sink>{*this, sink, {}}};
+    effects<Sink> host{plain_effects<Sink>{*this, sink, no_content}};
     core_.step(write_failed{failure.which}, now, host);
     stopped_ = failure.why;
   }
 
   /// Sends a message, reading its entries or snapshot chunk from the store at send time. If the
   /// store no longer has them, the message is dropped as if lost.
-  void transmit(node_id to, message const& m) noexcept {
+  SYNOD_ALWAYS_INLINE void transmit(node_id to, message const& m) noexcept {
     payload beside;
     if constexpr (on_log) {
       if (std::optional<entry_run> which = Core::payload_of(m)) {
         std::optional<payload> stored = store_->read(*which);
-        if (!stored) return;
+        if (!stored) [[unlikely]] return;
         beside = *stored;
       } else if constexpr (installs_snapshots<Core> && snapshot_store<Store>) {
         if (std::optional<snapshot_chunk> const chunk = Core::chunk_of(m)) {

@@ -135,11 +135,10 @@ class replica {
   }
 
   /// Proposes a sequence of length-prefixed entries. Answers arrive through `on_answer(id, ...)`.
-  void propose(ticket id, payload entries, instant now, flow_id flow = {}) noexcept {
+  SYNOD_ALWAYS_INLINE void propose(ticket id, payload entries, instant now, flow_id flow = {}) noexcept {
     detail::no_reentry const in(busy_);
     if (writes_.join_burst(requester::client(id).with(flow), entries)) return;
-    writes_.propose(*this, requester::client(id).with(flow), entries, now);
-    settle(now);
+    start_proposal(id, entries.bytes, entries.entries, now, flow);
   }
 
   /// Proposes without requesting an answer. The proposal is silently dropped if this node is not
@@ -208,12 +207,13 @@ class replica {
 
   /// Handles an incoming message. `beside` holds the bytes attached to it: length-prefixed entries
   /// or a snapshot chunk.
-  void receive(node_id from, message const& m, payload beside, instant now) noexcept {
+  void receive(node_id from, message const& m, payload const& beside, instant now) noexcept {
     detail::no_reentry const in(busy_);
-    if (!is_running()) return;
+    if (!is_running()) [[unlikely]] return;
     writes_.end_burst();
     if constexpr (forwards) forwarding_.heard(from);
-    step(received<message>{from, m, beside.entries, beside.bytes.size()}, {{}, beside}, now);
+    host_.step(received<message>{from, m, beside.entries, beside.bytes.size()}, beside, now,
+               sink{*this, no_proposal, now});
     settle(now);
   }
 
@@ -278,16 +278,15 @@ class replica {
   void poll(instant now, bool time_passes = true) noexcept {
     detail::no_reentry const in(busy_);
     writes_.end_burst();
-    if (is_running() && backlog_ != 0) {
+    if (is_running() && backlog_ != 0) [[unlikely]] {
       if constexpr (answers_questions && detail::has_budget<Handler>)
         reads_.run_before_commands(*this, now);
       apply();
     }
-    if (!is_running()) return settle(now);
-    static constexpr proposal_source nothing{};
-    counters_.syncs += host_.complete_writes(now, sink{*this, nothing, now}) ? 1 : 0;
+    if (!is_running()) [[unlikely]] return settle(now);
+    counters_.syncs += host_.complete_writes(now, sink{*this, no_proposal, now}) ? 1 : 0;
     if (time_passes && is_running() && core().next_deadline().value_or(never) <= now) {
-      step(timer_expired{}, nothing, now);
+      step(timer_expired{}, no_proposal, now);
     }
     if constexpr (forwards) {
       if (time_passes) forwarding_.expire(now, to_client());
@@ -529,6 +528,7 @@ class replica {
   friend leader_lease;
   friend follower_reads;
   using proposal_source = detail::proposal_source;
+  static constexpr proposal_source no_proposal{};
 
   /// Receives the outcomes of proposals and ReadIndex requests from the core.
   struct sink {
@@ -536,7 +536,7 @@ class replica {
     proposal_source const& source;
     instant now;
 
-    void stepped() noexcept { self.stepped(); }
+    SYNOD_ALWAYS_INLINE void stepped() noexcept { self.stepped(); }
     bool may_campaign() const noexcept {
       if constexpr (requires { self.handler_->may_campaign(self.core()); })
         return self.handler_->may_campaign(self.core());
@@ -630,8 +630,14 @@ class replica {
   bool is_budget_spent() const noexcept { return budget() != nullptr && budget()->is_spent(); }
 
   template <class Event>
-  void step(Event const& event, proposal_source const& source, instant now) noexcept {
+  SYNOD_NOINLINE void step(Event const& event, proposal_source const& source, instant now) noexcept {
     host_.step(event, source.entries, now, sink{*this, source, now});
+  }
+
+  SYNOD_NOINLINE void start_proposal(ticket id, std::span<std::byte const> bytes,
+                                     std::uint32_t entries, instant now, flow_id flow) noexcept {
+    writes_.propose(*this, requester::client(id).with(flow), {bytes, entries}, now);
+    settle(now);
   }
 
   SYNOD_ALWAYS_INLINE void stepped() noexcept {
@@ -685,7 +691,7 @@ class replica {
     if (may_have_work(now)) do_work(now);
   }
   /// A quick test, for a replica whose only optional part is the batcher.
-  bool may_have_work([[maybe_unused]] instant now) const noexcept {
+  SYNOD_ALWAYS_INLINE bool may_have_work([[maybe_unused]] instant now) const noexcept {
     if constexpr (collects && !paces && !forwards && !moves_time && !answers_questions &&
                   !takes_snapshots) {
       batcher const& batches = writes_.batches();

@@ -32,7 +32,7 @@ class waiting_list {
     in_order_.push_back({who, first, count});
   }
   /// Adds consecutive proposals, each with `who` and `entries`. Returns the index after the last.
-  log_index add_all(auto const& proposals, log_index first, ballot term) {
+  SYNOD_ALWAYS_INLINE log_index add_all(auto const& proposals, log_index first, ballot term) {
     if (!in_order_.empty() && !proposals.empty()) displace_from(first);
     proposal* added = in_order_.extend(proposals.size());
     for (auto const& one : proposals) {
@@ -48,23 +48,23 @@ class waiting_list {
   /// [first, last] in `term`, until it returns false or the oldest proposal is not for that entry.
   /// Removes completed proposals, and reports superseded ones to `each`.
   template <class Complete, class Each>
-  void complete_run(log_index first, log_index last, ballot term, Complete&& complete,
+  SYNOD_ALWAYS_INLINE void complete_run(log_index first, log_index last, ballot term, Complete&& complete,
                     Each&& each) {
     if (!displaced_.empty()) return;
     proposal const* p = in_order_.data();
     proposal const* const end = p + in_order_.size();
     log_index i = first;
     for (std::uint32_t offset = 0; p != end && i <= last; i = next(i)) {
-      if (p->first.index.value + offset != i.value || p->first.ballot != term) break;
+      if (p->first.index.value + offset != i.value || p->first.ballot != term) [[unlikely]] break;
       if (!complete(p->who, offset)) break;
-      if (++offset == p->count) {
+      if (++offset == p->count) [[likely]] {
         offset = 0;
         ++p;
       }
     }
     if (i == first) return;
     in_order_.drop_front(static_cast<std::size_t>(p - in_order_.data()));
-    if (p != end) end_older({previous(i), term}, each);
+    if (p != end && in_order_.front().first.ballot < term) end_older({previous(i), term}, each);
   }
 
   /// Calls `each(who, offset, same_entry)` for every proposal waiting on the applied index, and
@@ -86,7 +86,7 @@ class waiting_list {
         ++i;
       }
     }
-    if (SYNOD_MUTANT(waits_for_the_impossible, true, false)) end_older(at, each);
+    if (SYNOD_MUTANT(waits_for_the_impossible, !empty(), false)) end_older(at, each);
   }
 
   /// Handles a snapshot up to `at`: calls `unknown(who)` for proposals that start at or before it,
@@ -149,7 +149,7 @@ class waiting_list {
 
   /// Supersedes the entries after `at` that were proposed in an older ballot.
   template <class Each>
-  void end_older(log_position at, Each& each) {
+  SYNOD_NOINLINE void end_older(log_position at, Each& each) {
     while (!in_order_.empty() && in_order_.front().first.ballot < at.ballot) {
       in_order_.front().lose_after(at.index, each);
       in_order_.drop_front(1);

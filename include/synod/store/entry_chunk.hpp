@@ -7,6 +7,7 @@
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
+#include <cstring>
 #include <span>
 #include <utility>
 
@@ -79,7 +80,7 @@ class entry_chunk {
   std::uint64_t end_of(log_index i) const noexcept { return offset_ + end_at(i); }
   std::uint64_t end() const noexcept { return offset_ + used(); }
   /// The bytes of [first, last], which are in it.
-  std::span<std::byte const> read(log_index first, log_index last) const noexcept {
+  SYNOD_ALWAYS_INLINE std::span<std::byte const> read(log_index first, log_index last) const noexcept {
     std::uint32_t const begin = end_at(previous(first));
     return {front() + begin, end_at(last) - begin};
   }
@@ -100,12 +101,13 @@ class entry_chunk {
   /// Appends all entries, unless they lack room or exceed their bytes: then none.
   SYNOD_ALWAYS_INLINE bool try_append(payload const& all) noexcept {
     if (all.bytes.empty() ||
-        room(back_, end_) < all.bytes.size() + (std::uint64_t{all.entries} * sizeof *end_))
+        room(back_, end_) < all.bytes.size() + (std::uint64_t{all.entries} * sizeof *end_)) [[unlikely]]
       return false;
-    std::uint64_t const size = all.entries == 1 ? note_end(all) : note_ends(all);
-    if (size > all.bytes.size()) return false;
+    std::uint64_t const size = all.entries == 1 ? note_end(all) : note_ends(all.bytes, all.entries);
+    if (size > all.bytes.size()) [[unlikely]] return false;
     end_ -= all.entries;
-    back_ = std::copy(all.bytes.data(), all.bytes.data() + size, back_);
+    auto const bytes = static_cast<std::size_t>(size);
+    std::memmove(std::exchange(back_, back_ + bytes), all.bytes.data(), bytes);
     return true;
   }
   /// Appends of the `n` framed entries at `at` as many as there is room for, and takes them off n;
@@ -164,7 +166,8 @@ class entry_chunk {
     end_[-1] = static_cast<std::uint32_t>(used() + size);
     return size;
   }
-  SYNOD_NOINLINE std::uint64_t note_ends(payload all) noexcept {
+  SYNOD_NOINLINE std::uint64_t note_ends(std::span<std::byte const> bytes, std::uint32_t entries) noexcept {
+    payload const all{bytes, entries};
     auto at = static_cast<std::uint32_t>(used());
     std::uint32_t* end = end_;
     if (auto const size = static_cast<std::uint32_t>(detail::uniform_size(all))) {

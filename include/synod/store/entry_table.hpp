@@ -108,7 +108,7 @@ class entry_table {
   SYNOD_ALWAYS_INLINE std::optional<std::span<std::byte const>> read(
       log_index first, log_index last) const noexcept {
     entry_chunk const& chunk = holding(first);
-    if (last > chunk.last()) return std::nullopt;
+    if (last > chunk.last()) [[unlikely]] return std::nullopt;
     return chunk.read(first, last);
   }
   /// The last index of [first, last], which are in the table, up to which the framed bytes are at
@@ -132,7 +132,9 @@ class entry_table {
   static constexpr std::size_t max_spares = 16;
 
   entry_chunk const& holding(log_index i) const noexcept {
-    return i > newest_.before() ? newest_ : older_holding(i);
+    if (i > newest_.before()) [[likely]]
+      return newest_;
+    return older_holding(i);
   }
   SYNOD_NOINLINE entry_chunk const& older_holding(log_index i) const noexcept {
     entry_chunk const* const begin = older_.data();

@@ -78,7 +78,7 @@ class basic_log_table {
   {
     entry_run const* const held = find_run(which.first.index);
     if (held == nullptr || held->first.ballot != which.first.ballot || held->kind != which.kind ||
-        which.last > held->last) {
+        which.last > held->last) [[unlikely]] {
       return std::nullopt;
     }
     auto const count = static_cast<std::uint32_t>(which.length());
@@ -94,11 +94,8 @@ class basic_log_table {
     extend_runs(added, who);
     if (added.kind != entry_kind::payload) return entries_.append_empty(added.length());
     SYNOD_EXPECTS(entries.entries >= skip + added.length(), "log: the payload lacks entries");
-    if (entries.entries == added.length() && entries_.try_append(entries)) return;
-    SYNOD_EXPECTS(detail::framed_size(entries) <= entries.bytes.size(), detail::unframed_payload);
-    std::byte const* at = entries.bytes.data();
-    for (std::uint32_t i = 0; i < skip; ++i) at += framed_bytes(framed_length(at));
-    entries_.append_framed(at, added.length());
+    if (entries.entries == added.length() && entries_.try_append(entries)) [[likely]] return;
+    append_part(entries.bytes, entries.entries, skip, added.length());
   }
 
   /// For a `log_outline`: appends one entry that is on disk. `bytes` is the size of a command,
@@ -155,31 +152,41 @@ class basic_log_table {
   }
 
  private:
-  entry_run const* find_run(log_index i) const noexcept {
-    if (i <= base_.index || runs_.empty() || i > runs_.back().last) return nullptr;
-    return runs_.back().first.index <= i ? &runs_.back() : find_older_run(i);
+  SYNOD_ALWAYS_INLINE entry_run const* find_run(log_index i) const noexcept {
+    if (!runs_.empty() && runs_.back().contains(i)) [[likely]]
+      return &runs_.back();
+    return find_older_run(i);
   }
   SYNOD_NOINLINE entry_run const* find_older_run(log_index i) const noexcept {
+    if (i <= base_.index || runs_.empty() || i > runs_.back().last) return nullptr;
     auto const begins_after = [](log_index at, entry_run const& r) { return at < r.first.index; };
     return std::upper_bound(runs_.data(), runs_.data() + runs_.size(), i, begins_after) - 1;
+  }
+
+  SYNOD_NOINLINE void append_part(std::span<std::byte const> bytes, std::uint32_t entries,
+                                  std::uint32_t skip, std::uint64_t count) {
+    SYNOD_EXPECTS(detail::framed_size({bytes, entries}) <= bytes.size(), detail::unframed_payload);
+    std::byte const* at = bytes.data();
+    for (std::uint32_t i = 0; i < skip; ++i) at += framed_bytes(framed_length(at));
+    entries_.append_framed(at, count);
   }
 
   SYNOD_ALWAYS_INLINE void extend_runs(entry_run const& added,
                                        std::optional<membership> const& who) {
     SYNOD_EXPECTS(added.first.index == next(last()), "log: entries follow the last one");
-    if (continues_run(added)) {
+    if (continues_run(added)) [[likely]] {
       runs_.back().last = added.last;
     } else {
-      begin_run(added, who);
+      begin_run(added, who ? &*who : nullptr);
     }
   }
-  bool continues_run(entry_run const& added) const noexcept {
+  SYNOD_ALWAYS_INLINE bool continues_run(entry_run const& added) const noexcept {
     return !runs_.empty() && added.kind != entry_kind::configuration &&
            runs_.back().first.ballot == added.first.ballot && runs_.back().kind == added.kind;
   }
-  SYNOD_NOINLINE void begin_run(entry_run const& added, std::optional<membership> const& who) {
+  SYNOD_NOINLINE void begin_run(entry_run added, membership const* who) {
     if (added.kind == entry_kind::configuration) {
-      SYNOD_EXPECTS(who.has_value(), "log: a configuration without members");
+      SYNOD_EXPECTS(who != nullptr, "log: a configuration without members");
       configurations_.push_back({added.first, *who});
     }
     runs_.push_back(added);

@@ -82,7 +82,7 @@ class sized_memory_log : public completes_writes {
     SYNOD_EXPECTS(id.life == life_ && id.sequence == issued_ + 1,
                   "memory_log: writes must be in order and carry the current boot count");
     issued_ = id.sequence;
-    if (failure_) return;
+    if (failure_) [[unlikely]] return;
     if (batch.chunk && !write_chunk(batch, entries.bytes)) return;
     // Word by word: a wider load of what the core has just stored would stall.
     auto const& [first, second, third] = batch.hard.words;

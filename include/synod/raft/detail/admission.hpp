@@ -7,6 +7,7 @@
 #include <optional>
 
 #include "synod/base/abi.hpp"
+#include "synod/base/compiler.hpp"
 #include "synod/base/error.hpp"
 #include "synod/base/mutant.hpp"
 #include "synod/base/result.hpp"
@@ -14,6 +15,7 @@
 #include "synod/consensus/detail/rejection.hpp"
 #include "synod/consensus/log_protocol.hpp"
 #include "synod/raft/members.hpp"
+#include "synod/raft/message.hpp"
 #include "synod/raft/quorums.hpp"
 #include "synod/raft/state.hpp"
 #include "synod/raft/transfer.hpp"
@@ -34,17 +36,27 @@ std::optional<node_id> whom_to_ask(raft::state<System, N> const& s) noexcept {
   return why_not_leading(s) == &rejections::hands_over ? std::nullopt : s.leader;
 }
 
+/// Whether handling this message type may write even if the term is unchanged. Pre-votes never
+/// write, but are included: a node that could not persist a vote should not promise one.
+bool needs_write(auto const& s, raft::message_type type) noexcept {
+  using enum raft::message_type;
+  if (type == confirm) return !s.vote;  // `follow_leader` records one
+  return type != append_reply && type != confirm_reply && type != snapshot_reply &&
+         type < read_index_reply;
+}
+
 /// Null if the proposal is accepted.
 template <class System, std::size_t N>
-inline rejection const* rejection_of(raft::state<System, N> const& s,
+SYNOD_ALWAYS_INLINE inline rejection const* rejection_of(raft::state<System, N> const& s,
                                      propose const& proposal) noexcept {
-  if (rejection const* const no = why_not_leading(s)) return no;
-  if (proposal.bytes > s.options.max_message_bytes) return &rejections::too_many_bytes;
-  if (proposal.count > s.options.max_uncommitted) return &rejections::too_many_entries;
-  if (s.writes.full()) return &rejections::too_many_writes;
+  if (rejection const* const no = why_not_leading(s)) [[unlikely]] return no;
+  if (proposal.bytes > s.options.max_message_bytes) [[unlikely]] return &rejections::too_many_bytes;
+  if (proposal.count > s.options.max_uncommitted) [[unlikely]] return &rejections::too_many_entries;
+  if (s.writes.full()) [[unlikely]] return &rejections::too_many_writes;
   std::uint64_t const last = s.log.last_index().value + proposal.count;
-  bool const has_room = last - s.commit.value <= s.options.max_uncommitted && last <= max_index;
-  return has_room ? nullptr : &rejections::too_much_uncommitted;
+  if (last - s.commit.value > s.options.max_uncommitted || last > max_index) [[unlikely]]
+    return &rejections::too_much_uncommitted;
+  return nullptr;
 }
 
 /// Whether `asked` would be merged with another change whose new voters are still catching up, and

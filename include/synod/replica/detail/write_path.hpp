@@ -12,6 +12,7 @@
 #include <utility>
 
 #include "synod/base/abi.hpp"
+#include "synod/base/compiler.hpp"
 #include "synod/base/mutant.hpp"
 #include "synod/base/time.hpp"
 #include "synod/consensus/log_protocol.hpp"
@@ -52,7 +53,7 @@ class write_path {
   }
   void save_initial_state(auto const& state) { history_.save_initial_state(state); }
 
-  void propose(Replica& node, requester const& who, payload entries, instant now) noexcept {
+  SYNOD_ALWAYS_INLINE void propose(Replica& node, requester const& who, payload entries, instant now) noexcept {
     if (!node.is_running()) return node.refuse(who, refusal::stopped);
     if (entries.entries == 0 || framed_size(entries) != entries.bytes.size())
       return node.refuse(who, refusal::impossible);
@@ -91,10 +92,13 @@ class write_path {
   SYNOD_ALWAYS_INLINE bool join_burst(requester const& who, payload entries) noexcept {
     if constexpr (holds_bursts) {
       std::size_t const bytes = entries.bytes.size();
-      return is_in_burst_ && entries.entries == 1 && bytes >= entry_header_bytes &&
-             framed_bytes(framed_length(entries.bytes.data())) == bytes &&
-             bytes <= max_batch_bytes_ && batcher_.queued_bytes() + bytes < max_burst_bytes_ &&
-             batcher_.add(who, entries);
+      // `max_burst_bytes_` is below the batcher's limit.
+      if (is_in_burst_ && entries.entries == 1 && bytes >= entry_header_bytes &&
+          framed_bytes(framed_length(entries.bytes.data())) == bytes && bytes <= max_batch_bytes_ &&
+          batcher_.queued_bytes() + bytes < max_burst_bytes_) [[likely]] {
+        batcher_.push(who, entries);
+        return true;
+      }
     }
     return false;
   }
@@ -107,7 +111,7 @@ class write_path {
       if (std::exchange(is_in_burst_, false)) node.settle(now);
     }
   }
-  void propose_to_core(Replica& node, proposal_source const& source, instant now) noexcept {
+  SYNOD_ALWAYS_INLINE void propose_to_core(Replica& node, proposal_source const& source, instant now) noexcept {
     node.step(synod::propose{{}, source.entries.entries, source.entries.bytes.size()}, source, now);
   }
   /// For one framed entry that nobody waits for. Returns whether the core appended it.
@@ -271,7 +275,7 @@ class write_path {
       }
     }
   }
-  void propose_batch(Replica& node, command_batch const& batch, instant now) noexcept {
+  SYNOD_ALWAYS_INLINE void propose_batch(Replica& node, command_batch const& batch, instant now) noexcept {
     if constexpr (Replica::moves_time) {
       if (node.time_.propose_with(node, batch, max_batch_bytes_, now)) return;
     }
