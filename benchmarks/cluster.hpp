@@ -81,7 +81,7 @@ class cluster {
     }
   }
 
-  void propose(synod::payload entries) { nodes_[0].propose({++tickets_}, entries, now_); }
+  void propose(synod::payload const& entries) { nodes_[0].propose({++tickets_}, entries, now_); }
 
   std::uint64_t answered() const { return heard_[0].answered; }
   std::uint64_t failed() const { return heard_[0].failed; }

@@ -10,6 +10,7 @@
 #include <cstdint>
 
 #include "synod/base/abi.hpp"
+#include "synod/base/compiler.hpp"
 #include "synod/base/ids.hpp"
 #include "synod/base/mutant.hpp"
 
@@ -72,17 +73,17 @@ class write_ledger {
   constexpr write_id nothing() const noexcept { return {upto_.upto_.life, 0}; }
 
   /// False, and without effect, for a write of another life or one that is not outstanding.
-  constexpr bool persisted(completion const& done) noexcept {
+  SYNOD_ALWAYS_INLINE constexpr bool persisted(completion const& done) noexcept {
     std::uint64_t const sequence = done.id().sequence;
     if (SYNOD_MUTANT(R30, false, done.id() == write_id{upto_.upto_.life, sequence})) {
       upto_.upto_.sequence = sequence;
       return true;
     }
     if (done.id().life != upto_.upto_.life || sequence <= upto_.upto_.sequence ||
-        sequence > issued_) {
+        sequence > issued_) [[unlikely]] {
       return false;
     }
-    if (early_ == 0 && sequence == upto_.upto_.sequence + 1) {  // the usual case: in order
+    if (early_ == 0 && sequence == upto_.upto_.sequence + 1) [[likely]] {  // in order
       upto_.upto_.sequence = sequence;
       return true;
     }

@@ -29,7 +29,7 @@ class durable_index {
 
   /// Once `write` is durable, the log is so up to `upto`.
   constexpr void wrote(write_id write, log_index upto) noexcept {
-    if (outstanding_.full()) {
+    if (outstanding_.full()) [[unlikely]] {
       outstanding_.back() = {write.sequence, upto};
     } else {
       outstanding_.push_back({write.sequence, upto});
@@ -46,7 +46,7 @@ class durable_index {
 
   /// Takes notice of the watermark; true where `last()` rose.
   SYNOD_ALWAYS_INLINE constexpr bool advance_to(durable const& upto, life of) noexcept {
-    if (outstanding_.size() == 1 && upto.covers({of, outstanding_[0].sequence})) {  // usual case
+    if (outstanding_.size() == 1 && upto.covers({of, outstanding_[0].sequence})) [[likely]] {
       log_index const before = last_;
       last_ = outstanding_[0].upto;
       outstanding_.pop_back();

@@ -107,7 +107,8 @@ SYNOD_ALWAYS_INLINE inline std::size_t uniform_size(payload const& given) noexce
   return given.entries < 8 ? 0 : uniform_size_of_many(given.bytes, given.entries);
 }
 SYNOD_ALWAYS_INLINE inline std::uint64_t framed_size(payload const& given) noexcept {
-  if (given.entries == 1 && given.bytes.size() >= entry_header_bytes)
+  if (given.entries == 0) return 0;
+  if (given.entries == 1 && given.bytes.size() >= entry_header_bytes) [[likely]]
     return std::uint64_t{entry_header_bytes} + framed_length(given.bytes.data());
   return uniform_size(given) != 0 ? given.bytes.size() : framed_size(given, [](std::int64_t) {});
 }

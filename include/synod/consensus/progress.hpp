@@ -72,13 +72,13 @@ struct progress {
   /// Records that the follower's log matches up to `upto`. Returns false if nothing changed.
   constexpr bool acknowledged(log_index upto) noexcept {
     bool const found = state == replication_state::probe && upto >= previous(next_index);
-    if (found) {
+    if (found) [[unlikely]] {
       state = replication_state::replicate;
       probe_sent = false;
     }
-    if (upto <= match_index) return found;
+    if (upto <= match_index) [[unlikely]] return found;
     match_index = upto;
-    if (next_index <= match_index) next_index = next(match_index);
+    if (next_index <= match_index) [[unlikely]] next_index = next(match_index);
     return true;
   }
 

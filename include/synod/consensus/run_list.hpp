@@ -28,7 +28,9 @@ class run_list {
 
   constexpr log_index last_index() const noexcept { return last_; }
   constexpr log_position last() const noexcept {
-    return {last_, kept_.empty() ? before_.ballot : kept_.back().in()};
+    if (kept_.empty()) [[unlikely]]
+      return {last_, before_.ballot};
+    return {last_, kept_.back().in()};
   }
   /// The position before the oldest run that is kept: the oldest one whose ballot is known.
   constexpr log_position before() const noexcept { return before_; }
@@ -60,7 +62,7 @@ class run_list {
   SYNOD_ALWAYS_INLINE constexpr void append(entry_run const& added) noexcept {
     SYNOD_EXPECTS(added.first.index == next(last_), "run_list: a gap");
     if (kept_.empty() || added.kind == entry_kind::configuration ||
-        !kept_.back().same_kind_as(added)) {
+        !kept_.back().same_kind_as(added)) [[unlikely]] {
       begin_run(packed{added});
     }
     last_ = added.last;

@@ -159,9 +159,8 @@ SYNOD_NOINLINE bool is_losing_its_vote(auto const& node, std::size_t place) noex
                       false);
 }
 
-/// Sends the follower its missing entries, up to the in-flight limits. Like other functions that
-/// the fast paths call, it takes a copy of `node`, so that theirs can stay in registers.
-SYNOD_NOINLINE void replicate_to(auto node, std::size_t place) noexcept {
+/// Sends the follower its missing entries, up to the in-flight limits.
+SYNOD_NOINLINE void replicate_to(auto&& node, std::size_t place) noexcept {
   auto const& s = node.state;
   progress const& peer = s.peers[place];
   if (!s.all_vote && is_losing_its_vote(node, place)) return;
@@ -175,7 +174,7 @@ inline void replicate_to_all(auto& node) noexcept {
 
 /// For `options::broadcasts_commits`. A follower that has not been sent the committed entries yet
 /// gets the commit index with them.
-SYNOD_NOINLINE void broadcast_commit(auto node) noexcept {
+SYNOD_NOINLINE void broadcast_commit(auto&& node) noexcept {
   auto const& s = node.state;
   node.for_each_peer([&](std::size_t place) {
     progress const& peer = s.peers[place];
@@ -191,7 +190,7 @@ SYNOD_NOINLINE void broadcast_commit(auto node) noexcept {
 }
 /// Called when a leader's commit index has advanced.
 SYNOD_ALWAYS_INLINE inline void announce_commit(auto& node) noexcept {
-  if (node.state.options.broadcasts_commits) broadcast_commit(node);
+  if (node.state.options.broadcasts_commits) broadcast_commit(node.copy());
   node.host.decided(node.state.commit);
 }
 
@@ -367,12 +366,12 @@ SYNOD_ALWAYS_INLINE inline void handle_acknowledgement(auto& node, std::size_t p
                                                        log_index match) noexcept {
   auto& s = node.state;
   progress& peer = s.peers[place];
-  if (match > s.log.last_index() || !peer.acknowledged(match)) return;
+  if (match > s.log.last_index() || !peer.acknowledged(match)) [[unlikely]] return;
   bool const can_take_over = node.peer(place) == s.successor && match == s.log.last_index();
-  if (can_take_over) heartbeat_at_once(s, node.now);  // the heartbeat sends timeout_now
+  if (can_take_over) [[unlikely]] heartbeat_at_once(s, node.now);  // the heartbeat sends timeout_now
   bool const rose = may_commit(node.host) && advance_commit(s, match);
   if (SYNOD_MUTANT(Z06, false, match == s.term_start)) peer.sent(s.log.last_index());
-  if (peer.next_index <= s.log.last_index()) replicate_to(node, place);
+  if (peer.next_index <= s.log.last_index()) replicate_to(node.copy(), place);
   if (rose) announce_commit(node);
 }
 

@@ -192,7 +192,7 @@ class core {
       step_context<Config, Host> node{s_, host, now};
       if (rose && may_commit(host) && advance_commit(s_, s_.on_disk.last())) announce_commit(node);
       schedule_change(node);
-    } else if (s_.role == role::candidate && s_.term_is_durable() && !s_.writes.full()) {
+    } else if (s_.role == role::candidate && s_.term_is_durable() && !s_.writes.full()) [[unlikely]] {
       count_own_vote(step_context<Config, Host>{s_, host, now});
     }
   }
@@ -440,7 +440,7 @@ class core {
     handle_request(node, event.from, f);
   }
 
-  SYNOD_NOINLINE void count_own_vote(auto node) noexcept { elections_.on_persisted(node); }
+  SYNOD_NOINLINE void count_own_vote(auto&& node) noexcept { elections_.on_persisted(node); }
 
   /// Handles all requests except appends. They are rare, so they are kept off the hot path.
   SYNOD_NOINLINE void handle_request(auto& node, node_id from, own_message const& f) noexcept {

@@ -168,7 +168,7 @@ inline void continue_change(auto& node) noexcept {
   }
 }
 
-SYNOD_NOINLINE void schedule_if_ready(auto node) noexcept {
+SYNOD_NOINLINE void schedule_if_ready(auto&& node) noexcept {
   auto& s = node.state;
   auto const next = next_configuration(s, node.now);
   if (!next) return;
@@ -181,7 +181,7 @@ SYNOD_NOINLINE void schedule_if_ready(auto node) noexcept {
 /// If the next configuration is ready, schedules an immediate heartbeat to append it. The current
 /// step cannot append: it may already have sent messages, and a step must write before it sends.
 SYNOD_ALWAYS_INLINE inline void schedule_change(auto& node) noexcept {
-  if (!node.state.all_vote) schedule_if_ready(node);
+  if (!node.state.all_vote) [[unlikely]] schedule_if_ready(node.copy());
 }
 
 }  // namespace synod::inline SYNOD_ABI::raft

@@ -47,6 +47,10 @@ struct step_context {
   node_id peer(std::size_t place) const noexcept { return state.in_force.who.members[place].node; }
   auto log() const noexcept { return log_view{state.log, host.storage()}; }
 
+  /// For a slow path that is not inlined and does not write. Passing `*this` instead would force the
+  /// caller's context into memory on its fast path too.
+  SYNOD_ALWAYS_INLINE step_context copy() const noexcept { return {state, host, now, hard_state_dirty}; }
+
   template <class Do>
   SYNOD_ALWAYS_INLINE void for_each_peer(Do&& act) const noexcept {
     for (std::size_t place = 0; place < state.member_count(); ++place) {
@@ -66,13 +70,13 @@ struct step_context {
       state.on_disk.wrote(id, state.log.last_index());
     }
     bool const is_new_term = hard_state_dirty;
-    if (is_new_term) {
+    if (is_new_term) [[unlikely]] {
       state.term_write = id.sequence;
       hard_state_dirty = false;
     }
     host.write(b, id);
     if (is_new_term && SYNOD_MUTANT(R21, true, false))
-      step_context{*this}.fail_reads(detail::rejections::lost_leader, state.leader);
+      copy().fail_reads(detail::rejections::lost_leader, state.leader);
   }
   SYNOD_NOINLINE void write_hard_state() noexcept {
     batch b;

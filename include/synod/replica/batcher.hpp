@@ -92,15 +92,15 @@ class batcher {
     return true;
   }
   /// Queues a proposal that is known to fit.
-  SYNOD_ALWAYS_INLINE void push(requester const& who, payload entries) {
+  SYNOD_ALWAYS_INLINE void push(requester const& who, payload const& entries) {
     std::size_t const bytes = entries.bytes.size();
-    bytes_.append(entries.bytes.data(), bytes);
     collected_proposal& added = proposals_.extend();
     // By field, which avoids a load stall.
     added.who = {who.number, who.from, who.is, who.mode, who.is_part, who.flow};
     added.entries = entries.entries;
     added.bytes = bytes;
     entries_ += entries.entries;
+    bytes_.append(entries.bytes.data(), bytes);
   }
 
   /// Whether the queued proposals should be proposed now.

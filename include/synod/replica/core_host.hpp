@@ -99,7 +99,7 @@ class core_host {
     // A store that rejects a snapshot chunk or a configuration is left unchanged, so the node must
     // stop immediately.
     if constexpr (wrong == detail::sink_hook::none) {
-      if (host.may_be_rejected) look_for_failure(now, sink);
+      if (host.may_be_rejected) [[unlikely]] look_for_failure(now, sink);
     }
     if constexpr (detail::hears_steps<sink_type>) sink.stepped();
   }
@@ -122,10 +122,10 @@ class core_host {
 
   /// Sends the held messages whose writes the core now knows to be durable. Public for callers that
   /// pass `persisted` events to `step` themselves.
-  void release() noexcept {
+  SYNOD_NOINLINE void release() noexcept {
     while (!held_.empty()) {
       message const* const open = held_.front().what.open(core_.durable_upto());
-      if (open == nullptr) return;
+      if (open == nullptr) [[unlikely]] return;
       transmit(held_.front().to, *open);
       held_.drop_front(1);
     }

@@ -135,10 +135,10 @@ class replica {
   }
 
   /// Proposes a sequence of length-prefixed entries. Answers arrive through `on_answer(id, ...)`.
-  SYNOD_ALWAYS_INLINE void propose(ticket id, payload entries, instant now, flow_id flow = {}) noexcept {
+  SYNOD_ALWAYS_INLINE void propose(ticket id, payload const& entries, instant now, flow_id flow = {}) noexcept {
     detail::no_reentry const in(busy_);
-    if (writes_.join_burst(requester::client(id).with(flow), entries)) return;
-    start_proposal(id, entries.bytes, entries.entries, now, flow);
+    if (writes_.join_burst(requester::client(id).with(flow), entries)) [[likely]] return;
+    start_proposal(id, {entries.bytes.data(), entries.bytes.size()}, entries.entries, now, flow);
   }
 
   /// Proposes without requesting an answer. The proposal is silently dropped if this node is not
@@ -207,7 +207,7 @@ class replica {
 
   /// Handles an incoming message. `beside` holds the bytes attached to it: length-prefixed entries
   /// or a snapshot chunk.
-  void receive(node_id from, message const& m, payload const& beside, instant now) noexcept {
+  SYNOD_NOINLINE void receive(node_id from, message const& m, payload const& beside, instant now) noexcept {
     detail::no_reentry const in(busy_);
     if (!is_running()) [[unlikely]] return;
     writes_.end_burst();
@@ -275,7 +275,7 @@ class replica {
   /// timers. Pass false for `time_passes` while messages that arrived during an event loop stall
   /// are still unread (see `stall_watch`): the core's timer then does not fire, and no forwarded
   /// request times out.
-  void poll(instant now, bool time_passes = true) noexcept {
+  SYNOD_NOINLINE void poll(instant now, bool time_passes = true) noexcept {
     detail::no_reentry const in(busy_);
     writes_.end_burst();
     if (is_running() && backlog_ != 0) [[unlikely]] {
@@ -285,7 +285,7 @@ class replica {
     }
     if (!is_running()) [[unlikely]] return settle(now);
     counters_.syncs += host_.complete_writes(now, sink{*this, no_proposal, now}) ? 1 : 0;
-    if (time_passes && is_running() && core().next_deadline().value_or(never) <= now) {
+    if (time_passes && is_running() && core().next_deadline().value_or(never) <= now) [[unlikely]] {
       step(timer_expired{}, no_proposal, now);
     }
     if constexpr (forwards) {
@@ -644,7 +644,9 @@ class replica {
     if constexpr (requires { handler_->stepped(core()); }) handler_->stepped(core());
     // A non-leader applies no more than this step committed, and leaves the backlog to `poll`:
     // otherwise a burst of messages would apply all of it.
-    if (is_running() && applied() < applicable()) {
+    if (!is_running()) [[unlikely]]
+      return;
+    if (applied() < applicable()) {
       apply(SYNOD_MUTANT(every_step_applies_the_backlog, backlog_, 0));
     }
   }
@@ -671,7 +673,7 @@ class replica {
     log_index upto = end;
     if constexpr (collects) {
       std::uint64_t const due = upto > applied() ? upto.value - applied().value : 0;
-      if ((due > settings_.max_apply_entries || keep_backlog != 0) && !core().leadership().leads) {
+      if ((due > settings_.max_apply_entries || keep_backlog != 0) && !core().leadership().leads) [[unlikely]] {
         upto = {applied().value + std::min(due - keep_backlog, settings_.max_apply_entries)};
       }
     }
@@ -695,8 +697,9 @@ class replica {
     if constexpr (collects && !paces && !forwards && !moves_time && !answers_questions &&
                   !takes_snapshots) {
       batcher const& batches = writes_.batches();
-      return !is_running() || core().leadership().leads != leads_ ||
-             (batches.under_way() ? applied() >= batches.last() : writes_.is_batch_ready(now));
+      if (!is_running() || core().leadership().leads != leads_) [[unlikely]]
+        return true;
+      return batches.under_way() ? applied() >= batches.last() : writes_.is_batch_ready(now);
     }
     return true;
   }

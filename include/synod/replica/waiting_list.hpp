@@ -54,13 +54,15 @@ class waiting_list {
     proposal const* p = in_order_.data();
     proposal const* const end = p + in_order_.size();
     log_index i = first;
-    for (std::uint32_t offset = 0; p != end && i <= last; i = next(i)) {
-      if (p->first.index.value + offset != i.value || p->first.ballot != term) [[unlikely]] break;
-      if (!complete(p->who, offset)) break;
-      if (++offset == p->count) [[likely]] {
-        offset = 0;
-        ++p;
+    for (; p != end && p->first == log_position{i, term}; ++p) {
+      std::uint32_t offset = 0;
+      for (; i <= last && complete(p->who, offset); i = next(i)) {
+        if (++offset == p->count) [[likely]]
+          break;
       }
+      if (offset != p->count) [[unlikely]]
+        break;
+      i = next(i);
     }
     if (i == first) return;
     in_order_.drop_front(static_cast<std::size_t>(p - in_order_.data()));

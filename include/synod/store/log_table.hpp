@@ -54,10 +54,10 @@ class basic_log_table {
     return held ? held->first.ballot == p.ballot : p == base_;
   }
 
-  std::optional<entry_run> run_at(log_index i) const noexcept {
+  SYNOD_ALWAYS_INLINE std::optional<entry_run> run_at(log_index i) const noexcept {
     entry_run const* const held = find_run(i);
     if (held == nullptr) return std::nullopt;
-    return *held;
+    return entry_run{held->first, held->last, held->kind};  // by field, which avoids a load stall
   }
   log_index fits(log_index first, log_index last, std::uint64_t bytes) const noexcept {
     return entries_.fits(first, last, bytes);
@@ -177,16 +177,16 @@ class basic_log_table {
     if (continues_run(added)) [[likely]] {
       runs_.back().last = added.last;
     } else {
-      begin_run(added, who ? &*who : nullptr);
+      begin_run({added.first, added.last, added.kind}, who);
     }
   }
   SYNOD_ALWAYS_INLINE bool continues_run(entry_run const& added) const noexcept {
     return !runs_.empty() && added.kind != entry_kind::configuration &&
            runs_.back().first.ballot == added.first.ballot && runs_.back().kind == added.kind;
   }
-  SYNOD_NOINLINE void begin_run(entry_run added, membership const* who) {
+  SYNOD_NOINLINE void begin_run(entry_run added, std::optional<membership> who) {
     if (added.kind == entry_kind::configuration) {
-      SYNOD_EXPECTS(who != nullptr, "log: a configuration without members");
+      SYNOD_EXPECTS(who.has_value(), "log: a configuration without members");
       configurations_.push_back({added.first, *who});
     }
     runs_.push_back(added);

@@ -83,7 +83,7 @@ class sized_memory_log : public completes_writes {
                   "memory_log: writes must be in order and carry the current boot count");
     issued_ = id.sequence;
     if (failure_) [[unlikely]] return;
-    if (batch.chunk && !write_chunk(batch, entries.bytes)) return;
+    if (batch.chunk && !write_chunk(*batch.chunk, batch.who, entries.bytes)) return;
     // Word by word: a wider load of what the core has just stored would stall.
     auto const& [first, second, third] = batch.hard.words;
     hard_.words = {first, second, third};
@@ -91,10 +91,10 @@ class sized_memory_log : public completes_writes {
     if (batch.entries) log_.append(*batch.entries, batch.who, batch.skip, entries);
   }
 
-  std::optional<completion> poll(instant now) noexcept {
+  SYNOD_ALWAYS_INLINE std::optional<completion> poll(instant now) noexcept {
     if (issued_ == completed_) return std::nullopt;
-    if (syncing_ == completed_) {
-      if (completable() == completed_) return std::nullopt;
+    if (syncing_ == completed_) [[likely]] {
+      if (completable() == completed_) [[unlikely]] return std::nullopt;
       syncing_ = completable();
       sync_due_ = now + sync_delay_;
     }
@@ -115,7 +115,7 @@ class sized_memory_log : public completes_writes {
   /// Writes that are not yet reported as durable.
   std::uint64_t outstanding() const noexcept { return issued_ - completed_; }
 
-  std::optional<entry_run> run_at(log_index i) const noexcept { return log_.run_at(i); }
+  SYNOD_ALWAYS_INLINE std::optional<entry_run> run_at(log_index i) const noexcept { return log_.run_at(i); }
   log_index fits(log_index first, log_index last, std::uint64_t bytes) const noexcept {
     return log_.fits(first, last, bytes);
   }
@@ -178,16 +178,19 @@ class sized_memory_log : public completes_writes {
 
  private:
   std::uint64_t completable() const noexcept {
-    return failure_ ? failure_->which.sequence - 1 : issued_;
+    if (failure_) [[unlikely]]
+      return failure_->which.sequence - 1;
+    return issued_;
   }
 
-  /// Returns false if the chunk fails the latest write.
-  SYNOD_NOINLINE bool write_chunk(log_batch const& batch, std::span<std::byte const> bytes) {
-    if (!stage(*batch.chunk, bytes)) {
+  /// Returns false if the chunk fails the latest write. Takes copies, so that a caller's batch can
+  /// stay in registers.
+  SYNOD_NOINLINE bool write_chunk(snapshot_chunk part, std::optional<membership> who, std::span<std::byte const> bytes) {
+    if (!stage(part, bytes)) {
       failure_ = {{life_, issued_}, check_snapshot(staged_)};
       return false;
     }
-    if (batch.chunk->is_last()) install(*batch.chunk, batch.who);
+    if (part.is_last()) install(part, who);
     return true;
   }
   /// False: the last part has come, and what is staged is no snapshot.

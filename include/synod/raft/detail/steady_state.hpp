@@ -23,7 +23,7 @@ namespace synod::inline SYNOD_ABI::detail {
 
 /// A leader appends the commands and replicates them. Each follower that has acknowledged all
 /// earlier entries gets the same message.
-SYNOD_ALWAYS_INLINE inline void append_proposal(auto node, propose const& proposal) noexcept {
+SYNOD_ALWAYS_INLINE inline void append_proposal(auto&& node, propose const& proposal) noexcept {
   auto& s = node.state;
   raft::append_content const all{s.log.last(), s.term, entry_kind::payload, proposal.count};
   log_position const first{next(all.previous.index), s.term};
@@ -40,7 +40,7 @@ SYNOD_ALWAYS_INLINE inline void append_proposal(auto node, propose const& propos
         (all.count != 1 && node.host.storage().fits(first.index, all.last(),
                                                     s.options.max_message_bytes) != all.last()))
         [[unlikely]] {
-      raft::replicate_to(node, place);
+      raft::replicate_to(node.copy(), place);
     } else if (raft::can_read(node, all)) {
       peer.sent(all.last());
       node.host.send(node.peer(place), request);
@@ -83,7 +83,7 @@ SYNOD_ALWAYS_INLINE inline bool try_acknowledgement(auto& node, auto const& even
 }
 
 /// Returns false, with no effect, if the message `f` of `event` needs the general rules.
-SYNOD_ALWAYS_INLINE inline bool try_steady_state(auto node, auto const& event,
+SYNOD_ALWAYS_INLINE inline bool try_steady_state(auto&& node, auto const& event,
                                                  auto const& f) noexcept {
   if (f.term != node.state.term || event.from == node.state.options.self) [[unlikely]]
     return false;

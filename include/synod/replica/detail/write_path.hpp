@@ -89,7 +89,7 @@ class write_path {
   }
   /// The quick way for one entry: the burst's first proposal has found this node a running leader.
   /// Returns false, with no effect, if `propose` is needed.
-  SYNOD_ALWAYS_INLINE bool join_burst(requester const& who, payload entries) noexcept {
+  SYNOD_ALWAYS_INLINE bool join_burst(requester const& who, payload const& entries) noexcept {
     if constexpr (holds_bursts) {
       std::size_t const bytes = entries.bytes.size();
       // `max_burst_bytes_` is below the batcher's limit.
