@@ -83,6 +83,11 @@ class cluster {
 
   void propose(synod::payload const& entries) { nodes_[0].propose({++tickets_}, entries, now_); }
 
+  /// One proposal for each framed entry.
+  void propose_each(auto const& entries) {
+    for (auto const& one : entries) nodes_[0].propose({++tickets_}, {one, 1}, now_);
+  }
+
   std::uint64_t answered() const { return heard_[0].answered; }
   std::uint64_t failed() const { return heard_[0].failed; }
 

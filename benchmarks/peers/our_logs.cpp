@@ -4,6 +4,7 @@
 #include <array>
 #include <cstddef>
 #include <cstdint>
+#include <span>
 #include <string>
 #include <utility>
 #include <vector>
@@ -42,7 +43,7 @@ class replicated_log {
         synod::frame_entry(commands[first + i], &batch_[i * entry_bytes]);
       cluster_.propose({{batch_.data(), count * entry_bytes}, static_cast<std::uint32_t>(count)});
     } else {
-      for (std::size_t i = first; i < first + count; ++i) cluster_.propose({framed_[i], 1});
+      cluster_.propose_each(std::span{framed_}.subspan(first, count));
     }
     cluster_.deliver_until(target);
   }

@@ -85,7 +85,8 @@ SYNOD_ALWAYS_INLINE inline std::uint64_t framed_size(payload const& given, auto 
 }
 /// The framed size of each entry, if there are many, all have that size and they fill the bytes;
 /// otherwise 0. Faster than `framed_size`, which must wait for each length field in turn.
-SYNOD_NOINLINE inline std::size_t uniform_size_of_many(std::span<std::byte const> bytes, std::uint32_t entries) noexcept {
+SYNOD_NOINLINE inline std::size_t uniform_size_of_many(std::span<std::byte const> bytes,
+                                                       std::uint32_t entries) noexcept {
   payload const given{bytes, entries};
   std::size_t const total = given.bytes.size();
   if (total < entry_header_bytes || total > UINT32_MAX) return 0;

@@ -76,9 +76,11 @@ struct progress {
       state = replication_state::replicate;
       probe_sent = false;
     }
-    if (upto <= match_index) [[unlikely]] return found;
+    if (upto <= match_index) [[unlikely]]
+      return found;
     match_index = upto;
-    if (next_index <= match_index) [[unlikely]] next_index = next(match_index);
+    if (next_index <= match_index) [[unlikely]]
+      next_index = next(match_index);
     return true;
   }
 

@@ -366,9 +366,11 @@ SYNOD_ALWAYS_INLINE inline void handle_acknowledgement(auto& node, std::size_t p
                                                        log_index match) noexcept {
   auto& s = node.state;
   progress& peer = s.peers[place];
-  if (match > s.log.last_index() || !peer.acknowledged(match)) [[unlikely]] return;
+  if (match > s.log.last_index() || !peer.acknowledged(match)) [[unlikely]]
+    return;
   bool const can_take_over = node.peer(place) == s.successor && match == s.log.last_index();
-  if (can_take_over) [[unlikely]] heartbeat_at_once(s, node.now);  // the heartbeat sends timeout_now
+  if (can_take_over) [[unlikely]]
+    heartbeat_at_once(s, node.now);  // the heartbeat sends timeout_now
   bool const rose = may_commit(node.host) && advance_commit(s, match);
   if (SYNOD_MUTANT(Z06, false, match == s.term_start)) peer.sent(s.log.last_index());
   if (peer.next_index <= s.log.last_index()) replicate_to(node.copy(), place);

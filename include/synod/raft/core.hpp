@@ -174,7 +174,9 @@ class core {
       return;
     if (auto const& read = messages::read(event.message)) [[likely]] {
       [[maybe_unused]] auto const report = detail::report_changes(s_, host);
-      if (detail::try_steady_state(step_context<Config, Host>{s_, host, now}, event, *read)) [[likely]] return;
+      if (detail::try_steady_state(step_context<Config, Host>{s_, host, now}, event, *read))
+          [[likely]]
+        return;
     }
     handle_message({event.from, event.message, event.entries, event.bytes}, now, host);
   }
@@ -183,7 +185,8 @@ class core {
   /// vote.
   template <log_host<core> Host>
   SYNOD_ALWAYS_INLINE void step(persisted const& event, instant now, Host& host) noexcept {
-    if (!is_running() || !s_.writes.persisted(event.done)) [[unlikely]] return;
+    if (!is_running() || !s_.writes.persisted(event.done)) [[unlikely]]
+      return;
     [[maybe_unused]] auto const report = detail::report_changes(s_, host);
     // Completed writes make more entries durable.
     bool const rose = s_.on_disk.advance_to(s_.writes.upto(), s_.writes.latest().life);
@@ -192,7 +195,8 @@ class core {
       step_context<Config, Host> node{s_, host, now};
       if (rose && may_commit(host) && advance_commit(s_, s_.on_disk.last())) announce_commit(node);
       schedule_change(node);
-    } else if (s_.role == role::candidate && s_.term_is_durable() && !s_.writes.full()) [[unlikely]] {
+    } else if (s_.role == role::candidate && s_.term_is_durable() && !s_.writes.full())
+        [[unlikely]] {
       count_own_vote(step_context<Config, Host>{s_, host, now});
     }
   }

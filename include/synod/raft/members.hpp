@@ -181,7 +181,8 @@ SYNOD_NOINLINE void schedule_if_ready(auto&& node) noexcept {
 /// If the next configuration is ready, schedules an immediate heartbeat to append it. The current
 /// step cannot append: it may already have sent messages, and a step must write before it sends.
 SYNOD_ALWAYS_INLINE inline void schedule_change(auto& node) noexcept {
-  if (!node.state.all_vote) [[unlikely]] schedule_if_ready(node.copy());
+  if (!node.state.all_vote) [[unlikely]]
+    schedule_if_ready(node.copy());
 }
 
 }  // namespace synod::inline SYNOD_ABI::raft

@@ -184,7 +184,8 @@ SYNOD_NOINLINE Value reached_by_voters(state<System, N> const& s, Has has) noexc
 
 /// Returns the highest value reached by a commit quorum; peers are at `of(place)`, self at `own`.
 template <class Value, class System, class Of, std::size_t N>
-SYNOD_ALWAYS_INLINE inline Value reached_by_quorum(state<System, N> const& s, Value own, Of of) noexcept {
+SYNOD_ALWAYS_INLINE inline Value reached_by_quorum(state<System, N> const& s, Value own,
+                                                   Of of) noexcept {
   auto const has = [own, of, self = s.own_place()](std::size_t place) {
     return place == self ? own : of(place);
   };

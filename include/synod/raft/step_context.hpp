@@ -47,9 +47,11 @@ struct step_context {
   node_id peer(std::size_t place) const noexcept { return state.in_force.who.members[place].node; }
   auto log() const noexcept { return log_view{state.log, host.storage()}; }
 
-  /// For a slow path that is not inlined and does not write. Passing `*this` instead would force the
-  /// caller's context into memory on its fast path too.
-  SYNOD_ALWAYS_INLINE step_context copy() const noexcept { return {state, host, now, hard_state_dirty}; }
+  /// For a slow path that is not inlined and does not write. Passing `*this` instead would force
+  /// the caller's context into memory on its fast path too.
+  SYNOD_ALWAYS_INLINE step_context copy() const noexcept {
+    return {state, host, now, hard_state_dirty};
+  }
 
   template <class Do>
   SYNOD_ALWAYS_INLINE void for_each_peer(Do&& act) const noexcept {
@@ -107,7 +109,8 @@ struct step_context {
   /// For a leader's requests: its term is already durable.
   write_id needs_nothing() const noexcept { return state.writes.nothing(); }
 
-  /// Returns a function that builds a message in the current term, with the fields that `fill` sets.
+  /// Returns a function that builds a message in the current term, with the fields that `fill`
+  /// sets.
   template <class Fill>
   auto builder(message_type type, Fill const& fill) const noexcept {
     return [term = state.term, type, &fill] {

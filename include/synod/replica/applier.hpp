@@ -84,7 +84,8 @@ class applier {
   /// Applies stored entries up to `upto`. Returns an error if the machine has halted, or could not
   /// be restored from the snapshot that replaces compacted entries.
   template <class Tell, class Observer>
-  SYNOD_ALWAYS_INLINE error apply(log_index upto, Store const& store, Tell&& tell, Observer& observer) noexcept {
+  SYNOD_ALWAYS_INLINE error apply(log_index upto, Store const& store, Tell&& tell,
+                                  Observer& observer) noexcept {
     while (applied_ < upto && !must_yield(observer)) {
       log_index const first = next(applied_);
       std::optional<entry_run> stored = store.run_at(first);
@@ -329,7 +330,7 @@ class applier {
   /// other nodes may have executed the command.
   template <class Tell, class Observer>
   SYNOD_ALWAYS_INLINE error apply_payload(entry_run& piece, Store const& store, Tell& tell,
-                      Observer& observer) noexcept {
+                                          Observer& observer) noexcept {
     std::optional<payload> entries = store.read(piece);
     if constexpr (fallible_store<Store>) {
       if (!entries && store.failure()) return store.failure()->why;
@@ -382,17 +383,17 @@ class applier {
     if (at.halt.code != errc::ok) return false;
     if constexpr (detail::has_budget<Observer>) {
       if (turn_budget* const budget = observer.budget()) {
-          std::size_t const kind = detail::call_kind(machine_, command);
-          duration took = budget->end_step(command);
-          if constexpr (requires { observer.synod_database(); }) {
-            if (auto const* const database = observer.synod_database())
-              took.ns += database->cost_of_next().ns;
-          }
-          budget->costs().add(kind, took, budget->last_step_end());
-          pending_.on_applied(kind);
-          at.bytes += framed_bytes(command.size());
+        std::size_t const kind = detail::call_kind(machine_, command);
+        duration took = budget->end_step(command);
+        if constexpr (requires { observer.synod_database(); }) {
+          if (auto const* const database = observer.synod_database())
+            took.ns += database->cost_of_next().ns;
         }
+        budget->costs().add(kind, took, budget->last_step_end());
+        pending_.on_applied(kind);
+        at.bytes += framed_bytes(command.size());
       }
+    }
     notify_applied(at.index, command, observer);
     at.index = next(at.index);
     return true;

@@ -64,8 +64,9 @@ class core_host {
   /// and supplies the sizes that the event omits. An unframed proposal is a contract violation; a
   /// message with such entries is dropped.
   template <class Event, class Sink>
-  SYNOD_ALWAYS_INLINE void step(Event const& event, payload const& content, instant now, Sink&& sink,
-            [[maybe_unused]] std::source_location by = std::source_location::current()) noexcept {
+  SYNOD_ALWAYS_INLINE void step(
+      Event const& event, payload const& content, instant now, Sink&& sink,
+      [[maybe_unused]] std::source_location by = std::source_location::current()) noexcept {
     using sink_type = std::remove_reference_t<Sink>;
     constexpr auto wrong = detail::wrong_sink_hook<sink_type, Core, Event>();
     effects<Sink> host{plain_effects<Sink>{*this, sink, content}};
@@ -99,7 +100,8 @@ class core_host {
     // A store that rejects a snapshot chunk or a configuration is left unchanged, so the node must
     // stop immediately.
     if constexpr (wrong == detail::sink_hook::none) {
-      if (host.may_be_rejected) [[unlikely]] look_for_failure(now, sink);
+      if (host.may_be_rejected) [[unlikely]]
+        look_for_failure(now, sink);
     }
     if constexpr (detail::hears_steps<sink_type>) sink.stepped();
   }
@@ -125,7 +127,8 @@ class core_host {
   SYNOD_NOINLINE void release() noexcept {
     while (!held_.empty()) {
       message const* const open = held_.front().what.open(core_.durable_upto());
-      if (open == nullptr) [[unlikely]] return;
+      if (open == nullptr) [[unlikely]]
+        return;
       transmit(held_.front().to, *open);
       held_.drop_front(1);
     }
@@ -165,7 +168,8 @@ class core_host {
 
     SYNOD_ALWAYS_INLINE void write(typename Core::batch const& batch, write_id id) noexcept {
       // By field: a wider load of what the caller has just stored would stall.
-      self.store_->write(batch, {{content.bytes.data(), content.bytes.size()}, content.entries}, id);
+      self.store_->write(batch, {{content.bytes.data(), content.bytes.size()}, content.entries},
+                         id);
       if constexpr (on_log) may_be_rejected = batch.chunk || batch.who;
     }
     SYNOD_ALWAYS_INLINE void send(node_id to, sealed<message> const& m) noexcept {
@@ -285,7 +289,8 @@ class core_host {
     if constexpr (on_log) {
       if (std::optional<entry_run> which = Core::payload_of(m)) {
         std::optional<payload> stored = store_->read(*which);
-        if (!stored) [[unlikely]] return;
+        if (!stored) [[unlikely]]
+          return;
         beside = *stored;
       } else if constexpr (installs_snapshots<Core> && snapshot_store<Store>) {
         if (std::optional<snapshot_chunk> const chunk = Core::chunk_of(m)) {

@@ -135,9 +135,11 @@ class replica {
   }
 
   /// Proposes a sequence of length-prefixed entries. Answers arrive through `on_answer(id, ...)`.
-  SYNOD_ALWAYS_INLINE void propose(ticket id, payload const& entries, instant now, flow_id flow = {}) noexcept {
+  SYNOD_ALWAYS_INLINE void propose(ticket id, payload const& entries, instant now,
+                                   flow_id flow = {}) noexcept {
     detail::no_reentry const in(busy_);
-    if (writes_.join_burst(requester::client(id).with(flow), entries)) [[likely]] return;
+    if (writes_.join_burst(requester::client(id).with(flow), entries)) [[likely]]
+      return;
     start_proposal(id, {entries.bytes.data(), entries.bytes.size()}, entries.entries, now, flow);
   }
 
@@ -207,9 +209,11 @@ class replica {
 
   /// Handles an incoming message. `beside` holds the bytes attached to it: length-prefixed entries
   /// or a snapshot chunk.
-  SYNOD_NOINLINE void receive(node_id from, message const& m, payload const& beside, instant now) noexcept {
+  SYNOD_NOINLINE void receive(node_id from, message const& m, payload const& beside,
+                              instant now) noexcept {
     detail::no_reentry const in(busy_);
-    if (!is_running()) [[unlikely]] return;
+    if (!is_running()) [[unlikely]]
+      return;
     writes_.end_burst();
     if constexpr (forwards) forwarding_.heard(from);
     host_.step(received<message>{from, m, beside.entries, beside.bytes.size()}, beside, now,
@@ -283,7 +287,8 @@ class replica {
         reads_.run_before_commands(*this, now);
       apply();
     }
-    if (!is_running()) [[unlikely]] return settle(now);
+    if (!is_running()) [[unlikely]]
+      return settle(now);
     counters_.syncs += host_.complete_writes(now, sink{*this, no_proposal, now}) ? 1 : 0;
     if (time_passes && is_running() && core().next_deadline().value_or(never) <= now) [[unlikely]] {
       step(timer_expired{}, no_proposal, now);
@@ -630,7 +635,8 @@ class replica {
   bool is_budget_spent() const noexcept { return budget() != nullptr && budget()->is_spent(); }
 
   template <class Event>
-  SYNOD_NOINLINE void step(Event const& event, proposal_source const& source, instant now) noexcept {
+  SYNOD_NOINLINE void step(Event const& event, proposal_source const& source,
+                           instant now) noexcept {
     host_.step(event, source.entries, now, sink{*this, source, now});
   }
 
@@ -673,7 +679,8 @@ class replica {
     log_index upto = end;
     if constexpr (collects) {
       std::uint64_t const due = upto > applied() ? upto.value - applied().value : 0;
-      if ((due > settings_.max_apply_entries || keep_backlog != 0) && !core().leadership().leads) [[unlikely]] {
+      if ((due > settings_.max_apply_entries || keep_backlog != 0) && !core().leadership().leads)
+          [[unlikely]] {
         upto = {applied().value + std::min(due - keep_backlog, settings_.max_apply_entries)};
       }
     }

@@ -48,21 +48,21 @@ class waiting_list {
   /// [first, last] in `term`, until it returns false or the oldest proposal is not for that entry.
   /// Removes completed proposals, and reports superseded ones to `each`.
   template <class Complete, class Each>
-  SYNOD_ALWAYS_INLINE void complete_run(log_index first, log_index last, ballot term, Complete&& complete,
-                    Each&& each) {
-    if (!displaced_.empty()) return;
+  SYNOD_ALWAYS_INLINE void complete_run(log_index first, log_index last, ballot term,
+                                        Complete&& complete, Each&& each) {
+    if (!displaced_.empty() || in_order_.empty()) return;
     proposal const* p = in_order_.data();
     proposal const* const end = p + in_order_.size();
     log_index i = first;
-    for (; p != end && p->first == log_position{i, term}; ++p) {
-      std::uint32_t offset = 0;
-      for (; i <= last && complete(p->who, offset); i = next(i)) {
-        if (++offset == p->count) [[likely]]
-          break;
-      }
-      if (offset != p->count) [[unlikely]]
+    for (std::uint32_t offset = 0; i <= last;) {
+      if (p->first.index.value + offset != i.value || p->first.ballot != term ||
+          !complete(p->who, offset)) [[unlikely]]
         break;
       i = next(i);
+      if (++offset != p->count) [[unlikely]]
+        continue;
+      offset = 0;
+      if (++p == end) break;
     }
     if (i == first) return;
     in_order_.drop_front(static_cast<std::size_t>(p - in_order_.data()));

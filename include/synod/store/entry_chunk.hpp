@@ -80,7 +80,8 @@ class entry_chunk {
   std::uint64_t end_of(log_index i) const noexcept { return offset_ + end_at(i); }
   std::uint64_t end() const noexcept { return offset_ + used(); }
   /// The bytes of [first, last], which are in it.
-  SYNOD_ALWAYS_INLINE std::span<std::byte const> read(log_index first, log_index last) const noexcept {
+  SYNOD_ALWAYS_INLINE std::span<std::byte const> read(log_index first,
+                                                      log_index last) const noexcept {
     std::uint32_t const begin = end_at(previous(first));
     return {front() + begin, end_at(last) - begin};
   }
@@ -100,11 +101,12 @@ class entry_chunk {
 
   /// Appends all entries, unless they lack room or exceed their bytes: then none.
   SYNOD_ALWAYS_INLINE bool try_append(payload const& all) noexcept {
-    if (all.bytes.empty() ||
-        room(back_, end_) < all.bytes.size() + (std::uint64_t{all.entries} * sizeof *end_)) [[unlikely]]
+    if (all.bytes.empty() || room(back_, end_) < all.bytes.size() + (std::uint64_t{all.entries} *
+                                                                     sizeof *end_)) [[unlikely]]
       return false;
     std::uint64_t const size = all.entries == 1 ? note_end(all) : note_ends(all.bytes, all.entries);
-    if (size > all.bytes.size()) [[unlikely]] return false;
+    if (size > all.bytes.size()) [[unlikely]]
+      return false;
     end_ -= all.entries;
     auto const bytes = static_cast<std::size_t>(size);
     std::memmove(std::exchange(back_, back_ + bytes), all.bytes.data(), bytes);
@@ -166,7 +168,8 @@ class entry_chunk {
     end_[-1] = static_cast<std::uint32_t>(used() + size);
     return size;
   }
-  SYNOD_NOINLINE std::uint64_t note_ends(std::span<std::byte const> bytes, std::uint32_t entries) noexcept {
+  SYNOD_NOINLINE std::uint64_t note_ends(std::span<std::byte const> bytes,
+                                         std::uint32_t entries) noexcept {
     payload const all{bytes, entries};
     auto at = static_cast<std::uint32_t>(used());
     std::uint32_t* end = end_;

@@ -108,7 +108,8 @@ class entry_table {
   SYNOD_ALWAYS_INLINE std::optional<std::span<std::byte const>> read(
       log_index first, log_index last) const noexcept {
     entry_chunk const& chunk = holding(first);
-    if (last > chunk.last()) [[unlikely]] return std::nullopt;
+    if (last > chunk.last()) [[unlikely]]
+      return std::nullopt;
     return chunk.read(first, last);
   }
   /// The last index of [first, last], which are in the table, up to which the framed bytes are at

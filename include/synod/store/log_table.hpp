@@ -94,7 +94,8 @@ class basic_log_table {
     extend_runs(added, who);
     if (added.kind != entry_kind::payload) return entries_.append_empty(added.length());
     SYNOD_EXPECTS(entries.entries >= skip + added.length(), "log: the payload lacks entries");
-    if (entries.entries == added.length() && entries_.try_append(entries)) [[likely]] return;
+    if (entries.entries == added.length() && entries_.try_append(entries)) [[likely]]
+      return;
     append_part(entries.bytes, entries.entries, skip, added.length());
   }
 

@@ -82,7 +82,8 @@ class sized_memory_log : public completes_writes {
     SYNOD_EXPECTS(id.life == life_ && id.sequence == issued_ + 1,
                   "memory_log: writes must be in order and carry the current boot count");
     issued_ = id.sequence;
-    if (failure_) [[unlikely]] return;
+    if (failure_) [[unlikely]]
+      return;
     if (batch.chunk && !write_chunk(*batch.chunk, batch.who, entries.bytes)) return;
     // Word by word: a wider load of what the core has just stored would stall.
     auto const& [first, second, third] = batch.hard.words;
@@ -94,7 +95,8 @@ class sized_memory_log : public completes_writes {
   SYNOD_ALWAYS_INLINE std::optional<completion> poll(instant now) noexcept {
     if (issued_ == completed_) return std::nullopt;
     if (syncing_ == completed_) [[likely]] {
-      if (completable() == completed_) [[unlikely]] return std::nullopt;
+      if (completable() == completed_) [[unlikely]]
+        return std::nullopt;
       syncing_ = completable();
       sync_due_ = now + sync_delay_;
     }
@@ -115,7 +117,9 @@ class sized_memory_log : public completes_writes {
   /// Writes that are not yet reported as durable.
   std::uint64_t outstanding() const noexcept { return issued_ - completed_; }
 
-  SYNOD_ALWAYS_INLINE std::optional<entry_run> run_at(log_index i) const noexcept { return log_.run_at(i); }
+  SYNOD_ALWAYS_INLINE std::optional<entry_run> run_at(log_index i) const noexcept {
+    return log_.run_at(i);
+  }
   log_index fits(log_index first, log_index last, std::uint64_t bytes) const noexcept {
     return log_.fits(first, last, bytes);
   }
@@ -185,7 +189,8 @@ class sized_memory_log : public completes_writes {
 
   /// Returns false if the chunk fails the latest write. Takes copies, so that a caller's batch can
   /// stay in registers.
-  SYNOD_NOINLINE bool write_chunk(snapshot_chunk part, std::optional<membership> who, std::span<std::byte const> bytes) {
+  SYNOD_NOINLINE bool write_chunk(snapshot_chunk part, std::optional<membership> who,
+                                  std::span<std::byte const> bytes) {
     if (!stage(part, bytes)) {
       failure_ = {{life_, issued_}, check_snapshot(staged_)};
       return false;

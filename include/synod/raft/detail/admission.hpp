@@ -48,11 +48,15 @@ bool needs_write(auto const& s, raft::message_type type) noexcept {
 /// Null if the proposal is accepted.
 template <class System, std::size_t N>
 SYNOD_ALWAYS_INLINE inline rejection const* rejection_of(raft::state<System, N> const& s,
-                                     propose const& proposal) noexcept {
-  if (rejection const* const no = why_not_leading(s)) [[unlikely]] return no;
-  if (proposal.bytes > s.options.max_message_bytes) [[unlikely]] return &rejections::too_many_bytes;
-  if (proposal.count > s.options.max_uncommitted) [[unlikely]] return &rejections::too_many_entries;
-  if (s.writes.full()) [[unlikely]] return &rejections::too_many_writes;
+                                                         propose const& proposal) noexcept {
+  if (rejection const* const no = why_not_leading(s)) [[unlikely]]
+    return no;
+  if (proposal.bytes > s.options.max_message_bytes) [[unlikely]]
+    return &rejections::too_many_bytes;
+  if (proposal.count > s.options.max_uncommitted) [[unlikely]]
+    return &rejections::too_many_entries;
+  if (s.writes.full()) [[unlikely]]
+    return &rejections::too_many_writes;
   std::uint64_t const last = s.log.last_index().value + proposal.count;
   if (last - s.commit.value > s.options.max_uncommitted || last > max_index) [[unlikely]]
     return &rejections::too_much_uncommitted;

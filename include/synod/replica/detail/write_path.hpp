@@ -53,7 +53,8 @@ class write_path {
   }
   void save_initial_state(auto const& state) { history_.save_initial_state(state); }
 
-  SYNOD_ALWAYS_INLINE void propose(Replica& node, requester const& who, payload entries, instant now) noexcept {
+  SYNOD_ALWAYS_INLINE void propose(Replica& node, requester const& who, payload entries,
+                                   instant now) noexcept {
     if (!node.is_running()) return node.refuse(who, refusal::stopped);
     if (entries.entries == 0 || framed_size(entries) != entries.bytes.size())
       return node.refuse(who, refusal::impossible);
@@ -111,7 +112,8 @@ class write_path {
       if (std::exchange(is_in_burst_, false)) node.settle(now);
     }
   }
-  SYNOD_ALWAYS_INLINE void propose_to_core(Replica& node, proposal_source const& source, instant now) noexcept {
+  SYNOD_ALWAYS_INLINE void propose_to_core(Replica& node, proposal_source const& source,
+                                           instant now) noexcept {
     node.step(synod::propose{{}, source.entries.entries, source.entries.bytes.size()}, source, now);
   }
   /// For one framed entry that nobody waits for. Returns whether the core appended it.
@@ -275,7 +277,8 @@ class write_path {
       }
     }
   }
-  SYNOD_ALWAYS_INLINE void propose_batch(Replica& node, command_batch const& batch, instant now) noexcept {
+  SYNOD_ALWAYS_INLINE void propose_batch(Replica& node, command_batch const& batch,
+                                         instant now) noexcept {
     if constexpr (Replica::moves_time) {
       if (node.time_.propose_with(node, batch, max_batch_bytes_, now)) return;
     }
