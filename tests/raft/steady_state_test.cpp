@@ -24,7 +24,7 @@ struct hesitant_messages {
     return std::exchange(hesitates, false) ? nullptr : &f;
   }
 };
-struct hesitant : raft::with<option::storage<memory_log>, option::messages<hesitant_messages>> {};
+struct hesitant : raft::with<option::storage<memory_log>, option::message<hesitant_messages>> {};
 
 /// Takes every step twice: as usual, and on a copy of the node by the general rules.
 class twice_stepped_group {
@@ -32,7 +32,7 @@ class twice_stepped_group {
   explicit twice_stepped_group(std::uint64_t seed) : seed_(seed << 32) {
     membership who = members_of({1, 2, 3});
     if (seed % 5 == 0) who.members[2] = {.node = {3}, .learner = true};
-    raft::options options{.seed = seed, .max_message_bytes = 24, .max_in_flight = 3};
+    raft::options options{.self = {}, .seed = seed, .max_message_bytes = 24, .max_in_flight = 3};
     for (node& one : nodes_) {
       REQUIRE(one.log.bootstrap(who));
       options.self = next(options.self);
