@@ -43,7 +43,7 @@ class twice_stepped_group {
   void step() {
     now_ = now_ + milliseconds(1);
     node& one = nodes_[below(3)];
-    if (below(one.core.leads() ? 15 : 150) == 0) {
+    if (below(one.core.leads() ? 15 : one.core.leadership().leader ? 1000 : 60) == 0) {
       now_ = std::max(now_, one.core.next_deadline().value_or(now_));
       run(one, timer_expired{}, {});
     } else if (below(6) == 0) {
