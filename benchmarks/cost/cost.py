@@ -11,12 +11,12 @@ from pathlib import Path
 
 from profiles import LAYERS, Profile, read_profile
 
-# About 5% above the counts with g++ 12 at -O2 on x86-64. Lower a budget when its row has become cheaper.
+# About 5% above the counts with g++ at -O2 on x86-64. Lower a budget when its row has become cheaper.
 BUDGETS = [
     ("ring lookup of a text key", "algorithms ring", 62),
     ("commit index of five voters", "algorithms commit-index 5", 46),
-    ("core's entry, 1 in flight", "algorithms core 1", 3_420),
-    ("core's entry, 64 in flight", "algorithms core 64", 195),
+    ("core's entry, 1 in flight", "algorithms core 1", 2_570),
+    ("core's entry, 64 in flight", "algorithms core 64", 167),
     ("replica's entry, 1 in flight", "algorithms replica 1", 3_390),
     ("replica's entry, 64 in flight", "algorithms replica 64", 267),
     ("plain write", "writes 0 64 256 10000", 8_600),
