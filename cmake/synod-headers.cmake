@@ -157,8 +157,10 @@ set(SYNOD_HEADERS
   synod/ring/detail/node_list.hpp
   synod/ring/detail/node_removal.hpp
   synod/ring/detail/node_table.hpp
+  synod/ring/detail/placement_options.hpp
   synod/ring/detail/point_layout.hpp
   synod/ring/detail/point_store.hpp
+  synod/ring/detail/rare_points.hpp
   synod/ring/detail/remade_placement.hpp
   synod/ring/detail/rendezvous_scores.hpp
   synod/ring/detail/ring_record.hpp
@@ -168,6 +170,8 @@ set(SYNOD_HEADERS
   synod/ring/detail/thinning.hpp
   synod/ring/detail/token_allocation.hpp
   synod/ring/detail/token_founding.hpp
+  synod/ring/detail/token_shares.hpp
+  synod/ring/detail/tournament.hpp
   synod/ring/detail/virtual_nodes.hpp
   synod/ring/detail/zone_map.hpp
   synod/ring/envoy_ring.hpp

@@ -20,6 +20,7 @@
 #include "synod/ring/detail/anchor_table.hpp"
 #include "synod/ring/detail/node_removal.hpp"
 #include "synod/ring/detail/node_table.hpp"
+#include "synod/ring/detail/rare_points.hpp"
 #include "synod/ring/detail/shared_array.hpp"
 #include "synod/ring/node.hpp"
 #include "synod/ring/placement.hpp"
@@ -76,36 +77,15 @@ class basic_anchor : public detail::placement_base<basic_anchor<Hash, Name>, Has
     if (added.empty()) return *this;
     return detail::make_with(nodes(), added, [this](std::span<node const> all) {
       auto const checked = make_alike(all);
-      return !checked || this->empty() ? checked : grown(all);
+      if (!checked || this->empty()) return checked;
+      return checked->joined(table_, [](std::uint32_t rank) { return rank; });
     });
   }
 
   /// This anchor with a node's bucket removed. Errors: no such node (`unknown`), also when it was
-  /// removed before; the last one (`empty`). O(n log n).
+  /// removed before; the last one (`empty`). O(buckets).
   result<basic_anchor> without(Name name) const noexcept {
-    return without(std::span<Name const>{&name, 1});
-  }
-  /// Removes several nodes in this order, for the cost of one. An error has the index in `names`.
-  result<basic_anchor> without(std::span<Name const> names) const noexcept {
-    if (names.empty()) return *this;
-    detail::node_removal<Name> removal;
-    auto wrong = removal.build(*this, names);
-    if (wrong.code != errc::ok) return wrong;
-    basic_anchor made = detail::placement_options::without_nodes(*this);
-    wrong = made.nodes_.build(removal.rest(), detail::node_order::as_given);
-    if (wrong.code != errc::ok) return wrong;
-
-    auto bucket_of = detail::shared_array<std::uint32_t>::allocate(this->size());
-    auto gone = detail::shared_array<std::uint32_t>::allocate(names.size());
-    if (!bucket_of || !gone) return detail::ring_out_of_memory;
-    auto const view = table_.view();
-    for (std::uint32_t bucket = 0; bucket < view.count; ++bucket) {
-      if (view.works(bucket)) bucket_of[view.buckets[bucket].link] = bucket;
-    }
-    for (std::size_t i = 0; i < names.size(); ++i) gone[i] = bucket_of[index_of(names[i])];
-    if (!made.table_.remove_from(table_, {gone.data(), gone.size()}))
-      return detail::ring_out_of_memory;
-    return made;
+    return this->without(std::span{&name, 1});
   }
 
   /// Index of the node that a hash belongs to, or `no_node`. Expected 1 + ln(buckets / nodes)
@@ -147,6 +127,7 @@ class basic_anchor : public detail::placement_base<basic_anchor<Hash, Name>, Has
   friend detail::batch_lookup;
   friend detail::placement_options;
   friend detail::ring_state;
+  using index_list = detail::shared_array<std::uint32_t>;
 
   static constexpr char const* full = "anchor: more nodes than its capacity";
   static constexpr char const* has_no_weights = "anchor: weights must be 1";
@@ -162,6 +143,7 @@ class basic_anchor : public detail::placement_base<basic_anchor<Hash, Name>, Has
     if (!made.table_.build(static_cast<std::uint32_t>(nodes.size()), capacity)) {
       return detail::ring_out_of_memory;
     }
+    made.index_zones();
     return made;
   }
 
@@ -169,19 +151,39 @@ class basic_anchor : public detail::placement_base<basic_anchor<Hash, Name>, Has
     return capacity() == 0 ? make(all) : make(all, capacity());
   }
 
-  // `all` has been checked. It holds this anchor's nodes in their order, and then those that join.
-  result<basic_anchor> grown(std::span<node const> all) const noexcept {
-    basic_anchor made = detail::placement_options::without_nodes(*this);
-    auto by_bucket = detail::shared_array<node>::allocate(all.size());
-    if (!by_bucket || !made.table_.add_to(table_, static_cast<std::uint32_t>(all.size())))
+  result<basic_anchor> removed(detail::node_removal const& removal) const noexcept {
+    basic_anchor made = *this;
+    if (!made.nodes_.renumber(removal.moved_to, removal.remaining()) ||
+        !remove_buckets(removal.gone, made.table_))
       return detail::ring_out_of_memory;
-    auto const after = made.table_.view();
-    for (std::uint32_t bucket = 0; bucket < after.count; ++bucket) {
-      if (after.works(bucket)) by_bucket[after.buckets[bucket].link] = all[table_.rank_of(bucket)];
-    }
-    auto const wrong =
-        made.nodes_.build({by_bucket.data(), all.size()}, detail::node_order::as_given);
-    if (wrong.code != errc::ok) return wrong;
+    made.index_zones();
+    return made;
+  }
+
+  // Sets `rest` to this table without the buckets of these nodes. False when out of memory.
+  bool remove_buckets(std::span<std::uint32_t const> gone,
+                      detail::anchor_table& rest) const noexcept {
+    auto bucket_of = index_list::allocate(this->size());
+    auto buckets = index_list::allocate(gone.size());
+    if (!bucket_of || !buckets) return false;
+    for_each_bucket([&](ring_point each) { bucket_of[each.node] = static_cast<std::uint32_t>(each.point); });
+    for (std::size_t i = 0; i < gone.size(); ++i) buckets[i] = bucket_of[gone[i]];
+    return rest.remove_from(table_, {buckets.data(), buckets.size()});
+  }
+
+  // These nodes in the buckets of `before` and in those that follow. `node_of` maps the `rank_of`
+  // a bucket to the index of its node.
+  result<basic_anchor> joined(detail::anchor_table const& before, auto node_of) const noexcept {
+    basic_anchor made = *this;
+    auto moved_to = index_list::allocate(this->size());
+    if (!moved_to || !made.table_.add_to(before, static_cast<std::uint32_t>(this->size())))
+      return detail::ring_out_of_memory;
+    made.for_each_bucket([&](ring_point each) {
+      moved_to[node_of(before.rank_of(static_cast<std::uint32_t>(each.point)))] = each.node;
+    });
+    if (!made.nodes_.renumber({moved_to.data(), this->size()}, this->size()))
+      return detail::ring_out_of_memory;
+    made.index_zones();
     return made;
   }
 
@@ -189,22 +191,44 @@ class basic_anchor : public detail::placement_base<basic_anchor<Hash, Name>, Has
   result<basic_anchor> remake(std::span<node const> listed) const noexcept {
     auto wanted = make_alike(listed);
     if (!wanted) return wanted;
-    detail::unlisted_nodes<Name> gone;
-    auto all = detail::shared_array<node>::allocate(listed.size());
-    if (!all || !gone.build(*this, listed)) return detail::ring_out_of_memory;
-    if (gone.names().size() == this->size()) return wanted;
-    auto const rest = without(gone.names());
-    if (!rest) return rest.error();
-    std::size_t joining = rest->size();
-    for (node const& each : listed) {
-      std::uint32_t const index = rest->index_of(each.name);
-      all[index == no_node ? joining++ : index] = each;
+    auto const stays_as = nodes_.indices_in(wanted->nodes_);
+    auto const gone = detail::unmatched(stays_as);
+    auto by_rank = index_list::allocate(listed.size());
+    auto stays = detail::shared_array<bool>::allocate(listed.size());
+    if (!gone || !by_rank || !stays) return detail::ring_out_of_memory;
+    if (gone.size() == this->size()) return wanted;
+    detail::anchor_table rest;
+    if (!remove_buckets({gone.data(), gone.size()}, rest)) return detail::ring_out_of_memory;
+    std::fill(stays.data(), stays.data() + listed.size(), false);
+    std::size_t rank = 0;
+    for (std::size_t i = 0; i < this->size(); ++i) {
+      if (stays_as[i] != no_node) stays[by_rank[rank++] = stays_as[i]] = true;
     }
-    return rest->grown({all.data(), all.size()});
+    for (std::uint32_t i = 0; i < listed.size(); ++i) {
+      if (!stays[i]) by_rank[rank++] = i;
+    }
+    return wanted->joined(rest, [&](std::uint32_t i) { return by_rank[i]; });
+  }
+
+  // Visits each working bucket as the point of its node.
+  void for_each_bucket(auto visit) const noexcept {
+    auto const view = table_.view();
+    for (std::uint32_t bucket = 0; bucket < view.count; ++bucket) {
+      if (view.works(bucket)) visit(ring_point{bucket, view.buckets[bucket].link});
+    }
+  }
+
+  // With a capacity, the candidates are random draws, which no index can skip.
+  void index_zones() noexcept {
+    rare_ = {};
+    if (capacity() != 0 || nodes_.zones().trivial()) return;
+    rare_ = {nodes_.zones(), this->size(), [](std::uint32_t) { return 1U; },
+             [this](auto visit) { for_each_bucket(visit); }};
   }
 
   detail::node_table<Name> nodes_;
   detail::anchor_table table_;
+  detail::rare_points rare_;
   struct {
     std::uint32_t capacity = 0;
   } options_;

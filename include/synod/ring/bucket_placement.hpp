@@ -15,6 +15,7 @@
 #include "synod/ring/detail/bucket_cursor.hpp"
 #include "synod/ring/detail/node_changes.hpp"
 #include "synod/ring/detail/node_table.hpp"
+#include "synod/ring/detail/rare_points.hpp"
 #include "synod/ring/node.hpp"
 #include "synod/ring/placement.hpp"
 
@@ -66,6 +67,7 @@ class bucket_placement
     bucket_placement made;
     auto const wrong = made.nodes_.build(nodes, detail::node_order::as_given);
     if (wrong.code != errc::ok) return wrong;
+    made.index_zones();
     return made;
   }
 
@@ -80,10 +82,8 @@ class bucket_placement
   /// (`empty`).
   result<bucket_placement> without(Name name) const noexcept {
     std::uint32_t const gone = index_of(name);
-    if (gone == no_node) return detail::unknown_node(name);
-    if (gone + 1 != this->size()) return not_the_last(gone);
-    if (gone == 0) return detail::last_node(name);
-    return make(nodes().first(gone));
+    if (gone != no_node && gone + 1 != this->size()) return not_the_last(gone);
+    return this->without(std::span{&name, 1});
   }
 
   /// Index of the node that a hash belongs to, or `no_node`.
@@ -120,27 +120,53 @@ class bucket_placement
     return detail::node_error(errc::bad_input, Rule::only_the_last, nodes(), bucket);
   }
 
+  named_error check_removal(std::uint32_t bucket, std::size_t buckets) const noexcept {
+    return bucket + 1 == buckets ? named_error{} : not_the_last(bucket);
+  }
+  result<bucket_placement> removed(detail::node_removal const& removal) const noexcept {
+    return renumbered(removal.moved_to, removal.remaining());
+  }
+
   // For `with_only`. Nodes keep their buckets, and new ones take the vacant buckets in order.
   result<bucket_placement> remake(std::span<node const> listed) const noexcept {
     auto const wanted = make(listed);
     if (!wanted) return wanted.error();
-    auto buckets = detail::shared_array<node>::allocate(listed.size());
-    if (!buckets) return detail::ring_out_of_memory;
-    std::size_t next_new = 0;
-    for (std::size_t i = 0; i < listed.size(); ++i) {
-      std::uint32_t const stays = i < this->size() ? wanted->index_of(nodes()[i].name) : no_node;
-      if (stays != no_node) {
-        buckets[i] = listed[stays];
-        continue;
-      }
-      while (next_new < listed.size() && index_of(listed[next_new].name) != no_node) ++next_new;
-      if (next_new == listed.size()) return not_the_last(i);
-      buckets[i] = listed[next_new++];
+    auto const stays_as = nodes_.indices_in(wanted->nodes_);
+    auto buckets = detail::shared_array<std::uint32_t>::allocate(listed.size());
+    if (!stays_as || !buckets) return detail::ring_out_of_memory;
+    std::fill(buckets.data(), buckets.data() + listed.size(), no_node);
+    for (std::uint32_t i = 0; i < this->size(); ++i) {
+      if (stays_as[i] != no_node) buckets[stays_as[i]] = i;
     }
-    return make(std::span<node const>{buckets.data(), buckets.size()});
+    std::size_t next_new = 0;
+    for (std::uint32_t i = 0; i < listed.size(); ++i) {
+      if (i < this->size() && stays_as[i] != no_node) continue;
+      while (next_new < listed.size() && buckets[next_new] != no_node) ++next_new;
+      if (next_new == listed.size()) return not_the_last(i);
+      buckets[next_new] = i;
+    }
+    return wanted->renumbered({buckets.data(), listed.size()}, listed.size());
+  }
+
+  result<bucket_placement> renumbered(std::span<std::uint32_t const> buckets,
+                                      std::size_t count) const noexcept {
+    bucket_placement made = *this;
+    if (!made.nodes_.renumber(buckets, count)) return detail::ring_out_of_memory;
+    made.index_zones();
+    return made;
+  }
+
+  void index_zones() noexcept {
+    rare_ = {};
+    if (nodes_.zones().trivial()) return;
+    rare_ = {nodes_.zones(), this->size(), [](std::uint32_t) { return 1U; },
+             [this](auto visit) {
+               for (std::uint32_t i = 0; i < this->size(); ++i) visit(ring_point{i, i});
+             }};
   }
 
   detail::node_table<Name> nodes_;
+  detail::rare_points rare_;  // a node's point is its bucket
 };
 
 }  // namespace synod::inline SYNOD_ABI

@@ -95,7 +95,7 @@ class basic_hash_ring : public detail::placement_base<basic_hash_ring<Hash, Name
     if (auto const many = made.too_many_points(nodes); many.code != errc::ok) return many;
     auto shares = made.shares_of(made.nodes());
     if (!shares || !made.lay_out(shares)) return detail::ring_out_of_memory;
-    made.shares_ = std::move(shares);
+    made.take_shares(std::move(shares));
     return made;
   }
 
@@ -116,10 +116,10 @@ class basic_hash_ring : public detail::placement_base<basic_hash_ring<Hash, Name
   /// This ring without one node. Errors: no such node (`unknown`); the last one (`empty`). In place
   /// where `with` is.
   result<basic_hash_ring> without(Name name) const& noexcept {
-    return next([&](basic_hash_ring& ring) { return ring.remove(name); });
+    return this->without(std::span{&name, 1});
   }
   result<basic_hash_ring> without(Name name) && noexcept {
-    return std::move(*this).next([&](basic_hash_ring& ring) { return ring.remove(name); });
+    return std::move(*this).without(std::span{&name, 1});
   }
 
   /// This ring with another weight for one node, whose points come or go at the end of their
@@ -234,6 +234,13 @@ class basic_hash_ring : public detail::placement_base<basic_hash_ring<Hash, Name
     return make(listed, options_);
   }
 
+  result<basic_hash_ring> removed(detail::node_removal const& removal) const& noexcept {
+    return next([&](basic_hash_ring& ring) { return ring.remove(removal); });
+  }
+  result<basic_hash_ring> removed(detail::node_removal const& removal) && noexcept {
+    return std::move(*this).next([&](basic_hash_ring& ring) { return ring.remove(removal); });
+  }
+
   // Whether these fit beside so many points.
   named_error too_many_points(std::span<node const> nodes,
                               std::uint64_t points = 0) const noexcept {
@@ -265,6 +272,7 @@ class basic_hash_ring : public detail::placement_base<basic_hash_ring<Hash, Name
 
     std::uint64_t count = 0;
     for (node const& one : added) count += detail::points_for(one.weight, options_);
+    if (is_many(count)) return become(std::move(nodes));
     auto points = point_list::allocate(count);
     if (!points) return detail::ring_out_of_memory;
     ring_point* end = points.data();
@@ -275,18 +283,19 @@ class basic_hash_ring : public detail::placement_base<basic_hash_ring<Hash, Name
     return become(std::move(nodes), {{}, in_order(points), {moved_to.data(), moved_to.size()}});
   }
 
-  named_error remove(Name name) noexcept {
-    std::uint32_t const gone = index_of(name);
-    if (gone == no_node) return detail::unknown_node(name);
-    if (this->size() == 1) return detail::last_node(name);
-    auto moved_to = same_indices();
-    auto points = point_list::allocate(shares_[gone].points);
+  named_error remove(detail::node_removal const& removal) noexcept {
     auto nodes = nodes_;
-    if (!moved_to || !points || !nodes.remove(gone)) return detail::ring_out_of_memory;
-    moved_to[gone] = no_node;
-    for (std::size_t i = gone + 1; i < this->size(); ++i) --moved_to[i];
-    write_points(name, gone, 0, points.size(), points.data());
-    return become(std::move(nodes), {in_order(points), {}, {moved_to.data(), moved_to.size()}});
+    if (!nodes.renumber(removal.moved_to, removal.remaining())) return detail::ring_out_of_memory;
+    std::uint64_t count = 0;
+    for (std::uint32_t const i : removal.gone) count += shares_[i].points;
+    if (is_many(count)) return become(std::move(nodes));
+    auto points = point_list::allocate(count);
+    if (!points) return detail::ring_out_of_memory;
+    ring_point* end = points.data();
+    for (std::uint32_t const i : removal.gone) {
+      end = write_points(shares_[i].name, i, 0, shares_[i].points, end);
+    }
+    return become(std::move(nodes), {in_order(points), {}, removal.moved_to});
   }
 
   named_error reweight(Name name, double weight) noexcept {
@@ -300,21 +309,28 @@ class basic_hash_ring : public detail::placement_base<basic_hash_ring<Hash, Name
     if (wrong.code != errc::ok) return wrong;
     std::uint64_t const after = detail::points_for(weight, options_);
 
-    auto moved_to = same_indices();
-    auto points = point_list::allocate(std::max(before, after) - std::min(before, after));
     auto nodes = nodes_;
-    if (!moved_to || !points || !nodes.reweight(index, weight)) return detail::ring_out_of_memory;
+    if (!nodes.reweight(index, weight)) return detail::ring_out_of_memory;
+    std::uint64_t const count = std::max(before, after) - std::min(before, after);
+    if (is_many(count)) return become(std::move(nodes));
+    auto moved_to = same_indices();
+    auto points = point_list::allocate(count);
+    if (!moved_to || !points) return detail::ring_out_of_memory;
     write_points(name, index, std::min(before, after), std::max(before, after), points.data());
     std::span<std::uint32_t const> const moved{moved_to.data(), moved_to.size()};
     if (after > before) return become(std::move(nodes), {{}, in_order(points), moved});
     return become(std::move(nodes), {in_order(points), {}, moved});
   }
 
-  error become(detail::node_table<Name>&& nodes, detail::line_change change) noexcept {
+  // Whether sorting and merging so many points costs more than laying out all of them.
+  bool is_many(std::uint64_t points) const noexcept { return points > point_count() / 8; }
+
+  // Without a `change`, it lays out all points anew.
+  error become(detail::node_table<Name>&& nodes, detail::line_change change = {}) noexcept {
     change.nodes = nodes.size();
     auto shares = shares_of(nodes.nodes());
     if (!shares) return detail::ring_out_of_memory;
-    if (change.added.size() > point_count() / 4) {
+    if (change.moved_to.empty()) {
       if (!lay_out(shares)) return detail::ring_out_of_memory;
     } else if (is_small_change(points_, change)) {
       detail::slot_numbers numbers;
@@ -336,8 +352,13 @@ class basic_hash_ring : public detail::placement_base<basic_hash_ring<Hash, Name
       add_shares(points_, shares);
     }
     nodes_ = std::move(nodes);
-    shares_ = std::move(shares);
+    take_shares(std::move(shares));
     return {};
+  }
+
+  void take_shares(share_list&& shares) noexcept {
+    shares_ = std::move(shares);
+    rare_ = detail::rare_points_of(points_, nodes_.zones(), shares_);
   }
 
   // All points of these nodes, and what each owns.
@@ -391,6 +412,7 @@ class basic_hash_ring : public detail::placement_base<basic_hash_ring<Hash, Name
 
   detail::node_table<Name> nodes_;
   detail::line_table points_;
+  detail::rare_points rare_;
   share_list shares_;
   ring_options options_;
 };

@@ -124,6 +124,15 @@ class basic_layout_ring
     bool done() const noexcept { return points_.done() && node_ == nodes_; }
     std::uint32_t node() const noexcept { return points_.done() ? node_ : points_.node(); }
     void advance() noexcept { points_.done() ? void(++node_) : points_.advance(); }
+    /// For the library's replica sets, as `detail::first_among`.
+    std::uint32_t first_among(std::span<ring_point const> points, std::uint64_t hash,
+                              auto accepts) const noexcept {
+      std::uint32_t first = detail::first_among(points_, points, hash, accepts);
+      for (std::uint32_t i = node_; first == no_node && i < nodes_; ++i) {
+        if (accepts(i)) first = i;
+      }
+      return first;
+    }
 
    private:
     friend basic_layout_ring;
@@ -208,51 +217,49 @@ class basic_layout_ring
       if (!Layout::place(nodes()[i].name, counts[i], next)) return detail::ring_out_of_memory;
       next += counts[i];
     }
-    if constexpr (Layout::last_wins) {
-      if (!keep_last(all, total)) return detail::ring_out_of_memory;
-    }
     auto const points_of_node = [&](std::uint32_t i) { return shares_[i].points; };
     if (!points_.begin(total, size) ||
-        !detail::radix_layout::lay_out(points_.store(), all.data(), total, points_of_node) ||
-        !points_.lay_lines()) {
+        !detail::radix_layout::lay_out(points_.store(), all.data(), total, points_of_node)) {
+      return detail::ring_out_of_memory;
+    }
+    all = {};
+    if ((Layout::last_wins && !keep_last()) || !points_.lay_lines()) {
       return detail::ring_out_of_memory;
     }
     add_shares(points_, shares_);
+    rare_ = detail::rare_points_of(points_, nodes_.zones(), shares_);
     return {};
   }
 
   // Leaves of equal points only that of the last node. False when the memory is not to be had.
-  bool keep_last(detail::shared_array<std::uint64_t>& all, std::uint64_t& total) noexcept {
-    auto order = detail::shared_array<ring_point>::allocate(total);
-    if (!order) return false;
-    ring_point* end = order.data();
-    std::uint64_t const* next = all.data();
-    for (std::uint32_t i = 0; i < this->size(); ++i) {
-      for (std::uint32_t k = 0; k < shares_[i].points; ++k) *end++ = {*next++, i};
-    }
-    std::sort(order.data(), end);
-    auto const beaten = [](ring_point const& a, ring_point const& b) { return a.point == b.point; };
-    if (std::adjacent_find(order.data(), end, beaten) == end) return true;
-
-    ring_point* kept = order.data();
-    for (ring_point* p = order.data(); p != end; ++p) {
-      if (p + 1 != end && beaten(p[0], p[1])) {
-        --shares_[p->node].points;
-      } else {
-        *kept++ = *p;
+  bool keep_last() noexcept {
+    auto const for_each_point = [this](auto visit) {
+      for (detail::stored_points at{points_.store()}; !at.done();) {
+        ring_point const each = *at;
+        at.advance();
+        visit(each, at.done() || at.point() != each.point);
       }
-    }
-    std::sort(order.data(), kept, [](ring_point const& a, ring_point const& b) {
-      return a.node != b.node ? a.node < b.node : a.point < b.point;
+    };
+    std::uint64_t total = 0;
+    for_each_point([&](ring_point, bool is_last) { total += is_last ? 1 : 0; });
+    if (total == points_.size()) return true;
+
+    detail::line_table kept;
+    if (!kept.begin(total, this->size())) return false;
+    detail::ordered_layout layout{kept.store()};
+    for_each_point([&](ring_point each, bool is_last) {
+      if (is_last) return layout.append(each);
+      --shares_[each.node].points;
     });
-    total = static_cast<std::uint64_t>(kept - order.data());
-    for (std::uint64_t i = 0; i < total; ++i) all[i] = order[i].point;
+    layout.finish();
+    points_ = std::move(kept);
     return true;
   }
 
   options options_{};
   detail::node_table<std::string_view> nodes_;
   detail::line_table points_;
+  detail::rare_points rare_;
   detail::shared_array<node_share> shares_;
 };
 

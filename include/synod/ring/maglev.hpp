@@ -18,6 +18,7 @@
 #include "synod/hash/xxh64.hpp"
 #include "synod/ring/detail/ieee_double.hpp"
 #include "synod/ring/detail/node_table.hpp"
+#include "synod/ring/detail/rare_points.hpp"
 #include "synod/ring/detail/remade_placement.hpp"
 #include "synod/ring/detail/shared_array.hpp"
 #include "synod/ring/hash_ring.hpp"
@@ -312,6 +313,8 @@ class basic_maglev : public detail::remade_placement<basic_maglev<Hash, Name>, H
     return make(nodes, options_);
   }
 
+  std::uint64_t position_of(std::uint64_t hash) const noexcept { return modulus_.rest(hash); }
+
   named_error fill() noexcept {
     detail::maglev_filler filler;
     auto const wrong = filler.begin<Hash>(nodes(), options_);
@@ -323,7 +326,12 @@ class basic_maglev : public detail::remade_placement<basic_maglev<Hash, Name>, H
     }
     modulus_ = detail::fixed_modulus{options_.slots};
     bool const filled = this->size() < 0xffff ? fill(filler, narrow_) : fill(filler, wide_);
-    return filled ? error{} : detail::ring_out_of_memory;
+    if (!filled) return detail::ring_out_of_memory;
+    rare_ = {nodes_.zones(), this->size(), [this](std::uint32_t i) { return shares_[i].points; },
+             [this](auto visit) {
+               for (std::size_t i = 0; i < options_.slots; ++i) visit(ring_point{i, slot(i)});
+             }};
+    return {};
   }
 
   template <class Slot>
@@ -346,6 +354,7 @@ class basic_maglev : public detail::remade_placement<basic_maglev<Hash, Name>, H
   detail::fixed_modulus modulus_;
   detail::shared_array<std::uint16_t> narrow_;  // one of the two, unless there are no nodes
   detail::shared_array<std::uint32_t> wide_;
+  detail::rare_points rare_;  // a point is a slot
   detail::shared_array<basic_node_share<Name>> shares_;
 };
 

@@ -23,6 +23,8 @@
 #include "synod/ring/detail/key_check.hpp"
 #include "synod/ring/detail/node_changes.hpp"
 #include "synod/ring/detail/node_list.hpp"
+#include "synod/ring/detail/node_removal.hpp"
+#include "synod/ring/detail/placement_options.hpp"
 #include "synod/ring/node.hpp"
 #include "synod/ring/print.hpp"
 #include "synod/ring/replicas.hpp"
@@ -110,25 +112,11 @@ struct temporary_ring : Base {
   void candidates_of(any) const = delete;  // store the ring in a variable first
 };
 
-/// A friend of the placements, for their options and their private `remake`.
-struct placement_options {
-  template <class P>
-  static P without_nodes([[maybe_unused]] P const& from) noexcept {
-    P made;
-    if constexpr (requires { made.options_; }) made.options_ = from.options_;
-    return made;
-  }
-  template <class P>
-  static result<P> remake(P const& from, std::span<typename P::node const> listed) noexcept {
-    return from.remake(listed);
-  }
-};
-
 /// What a placement offers besides its algorithm: keys hashed, names instead of indices, replica
 /// sets, and nodes however they are given. `Placement` derives from it and has `make` and `with` of
 /// a `std::span<node const>` (and `using` for those here), `nodes()`, `owner_index_of(hash)`,
 /// `candidates_of(hash)`, and `zone_numbers()` (of its nodes; null: no two share a zone) and
-/// `zone_count()`; and `remake` of such a span, for `with_only`.
+/// `zone_count()`; and the private members that `placement_options` calls.
 template <class Placement, class Hash, class Name>
 class placement_base {
   static_assert(detail::is_hash_policy<Hash>,
@@ -257,18 +245,23 @@ class placement_base {
 
   /// `without` of several nodes, in this order: all, or none and the error of the first that cannot
   /// go, with its index in the list.
-  result<Placement> without(std::initializer_list<listed_name> names) const noexcept {
-    return without(std::span{names.begin(), names.size()});
+  result<Placement> without(std::initializer_list<listed_name> names) const& noexcept {
+    return placement_options::without<Name>(self(), names, false);
   }
-  template <class Names>
-    requires(!std::convertible_to<Names const&, Name> &&
-             requires(Names const& names) { as_name<Name>(*std::begin(names)); })
-  result<Placement> without(Names const& names) const noexcept {
-    return without_each(names);
+  result<Placement> without(std::initializer_list<listed_name> names) && noexcept {
+    return placement_options::without<Name>(static_cast<Placement&&>(*this), names, false);
+  }
+  template <name_list<Name> Names>
+  result<Placement> without(Names const& names) const& noexcept {
+    return placement_options::without<Name>(self(), names, false);
+  }
+  template <name_list<Name> Names>
+  result<Placement> without(Names const& names) && noexcept {
+    return placement_options::without<Name>(static_cast<Placement&&>(*this), names, false);
   }
   template <number_for<Name> Given>
   result<Placement> without(std::initializer_list<Given> names, auto... empty) const noexcept {
-    return without_each(names, empty...);
+    return without(std::span{names.begin(), names.size()}, empty...);
   }
 
   /// By an integer, or by an array of characters that need not end with a zero.
@@ -284,15 +277,20 @@ class placement_base {
   }
 
   /// `without` that may remove the last node. What is left keeps its options for the next `with`.
-  result<Placement> without(Name name, allow_empty_t) const noexcept {
+  result<Placement> without(Name name, allow_empty_t) const& noexcept {
     if (size() == 1 && self().index_of(name) == 0) return placement_options::without_nodes(self());
     return self().without(name);
   }
-  template <class Names = std::initializer_list<listed_name>>
-    requires(!std::convertible_to<Names const&, Name> &&
-             requires(Names const& names) { as_name<Name>(*std::begin(names)); })
-  result<Placement> without(Names const& names, allow_empty_t) const noexcept {
-    return without_each(names, allow_empty);
+  result<Placement> without(Name name, allow_empty_t) && noexcept {
+    return size() == 1 ? without(name, allow_empty) : static_cast<Placement&&>(*this).without(name);
+  }
+  template <name_list<Name> Names = std::initializer_list<listed_name>>
+  result<Placement> without(Names const& names, allow_empty_t) const& noexcept {
+    return placement_options::without<Name>(self(), names, true);
+  }
+  template <name_list<Name> Names = std::initializer_list<listed_name>>
+  result<Placement> without(Names const& names, allow_empty_t) && noexcept {
+    return placement_options::without<Name>(static_cast<Placement&&>(*this), names, true);
   }
 
   /// The next placement, which has exactly the listed nodes, weights and zones, and the same
@@ -395,9 +393,9 @@ class placement_base {
   }
   constexpr auto replicas_of(std::uint64_t hash, std::size_t count,
                              spread how = spread::nodes) const& noexcept {
-    auto const from = self().candidates_of(hash);
-    return replica_walk<std::remove_const_t<decltype(from)>, Name>{
-        picker(from, how), self().nodes().data(), available(count, how)};
+    replica_count const there = available(count, how);
+    return replica_walk<decltype(self().candidates_of(hash)), Name>{
+        [&] { return source(hash, there.found, how); }, self().nodes().data(), there};
   }
   std::span<Name const> replicas(auto const&, std::size_t,
                                  spread = {}) const&& SYNOD_STORE_THE_RING;
@@ -422,15 +420,28 @@ class placement_base {
   }
   constexpr replica_count replicas_of(std::uint64_t hash, std::span<Name> out,
                                       spread how = spread::nodes) const& noexcept {
-    auto const walk = replicas_of(hash, out.size(), how);
-    std::size_t filled = 0;
-    for (Name const name : walk) out[filled++] = name;
-    return {walk.size(), walk.shortfall()};
+    replica_count const count = available(out.size(), how);
+    node const* const nodes = self().nodes().data();
+    auto const put = [&](std::size_t i, std::uint32_t index) { out[i] = nodes[index].name; };
+    if (count.found <= few_replicas) {
+      std::uint32_t indices[few_replicas];
+      replicas_of(hash, std::span{indices, count.found}, how);
+      for (std::size_t i = 0; i < count.found; ++i) put(i, indices[i]);
+    } else if (!put_many_replicas(source(hash, count.found, how), size(), count.found, put)) {
+      std::size_t filled = 0;
+      for (Name const name : replicas_of(hash, count.found, how)) out[filled++] = name;
+    }
+    return count;
   }
   constexpr replica_count replicas_of(std::uint64_t hash, std::span<std::uint32_t> out,
                                       spread how = spread::nodes) const noexcept {
     replica_count const count = available(out.size(), how);
-    fill_replicas(picker(self().candidates_of(hash), how), count, out);
+    if (count.found == 1) out[0] = self().owner_index_of(hash);
+    if (count.found <= 1) return count;
+    auto const from = source(hash, count.found, how);
+    auto const put = [&](std::size_t i, std::uint32_t index) { out[i] = index; };
+    if (count.found <= few_replicas || !put_many_replicas(from, size(), count.found, put))
+      fill_replicas(from, out.first(count.found));
     return count;
   }
 
@@ -446,20 +457,18 @@ class placement_base {
  private:
   constexpr Placement const& self() const noexcept { return static_cast<Placement const&>(*this); }
 
-  result<Placement> without_each(auto const& names, auto... empty) const noexcept {
-    result<Placement> rest{self()};
-    std::size_t place = 0;
-    for (auto const& name : names) {
-      rest = rest->without(as_name<Name>(name), empty...);
-      if (!rest) return at_place(rest.error(), place);
-      ++place;
-    }
-    return rest;
+  constexpr auto source(std::uint64_t hash, std::size_t count, spread how) const noexcept {
+    using made = replica_source<decltype(self().candidates_of(hash))>;
+    if (count <= 1) return made{.owner = self().owner_index_of(hash)};
+    return whole_source<made>(hash, how);
   }
-
-  template <class Cursor>
-  constexpr replica_picker<Cursor> picker(Cursor from, spread how) const noexcept {
-    return {from, self().zone_numbers(), self().zone_count(), how};
+  template <class Source>
+  constexpr Source whole_source(std::uint64_t hash, spread how) const noexcept {
+    Source made{self().candidates_of(hash), no_node, static_cast<std::uint32_t>(self().zone_count()),
+                how == spread::nodes ? nullptr : self().zone_numbers(),
+                placement_options::rare(self(), hash), how == spread::zones_first};
+    made.owner = made.start.node();
+    return made;
   }
   constexpr replica_count available(std::size_t asked, spread how) const noexcept {
     std::size_t const there = how == spread::zones ? self().zone_count() : size();

@@ -14,7 +14,9 @@
 #include <span>
 
 #include "synod/base/abi.hpp"
+#include "synod/base/compiler.hpp"
 #include "synod/base/mutant.hpp"
+#include "synod/ring/detail/rare_points.hpp"
 #include "synod/ring/node.hpp"
 
 namespace synod::inline SYNOD_ABI {
@@ -69,67 +71,100 @@ concept candidate_cursor =
 
 namespace detail {
 
+/// What a replica set is picked from.
+template <candidate_cursor Cursor>
+struct replica_source {
+  Cursor start{};  // not needed for a set of one
+  std::uint32_t owner = no_node;
+  std::uint32_t zones = 0;
+  std::uint32_t const* zone_of = nullptr;  // null if no two nodes share a zone, or it is irrelevant
+  rare_view rare{};
+  bool relaxes = false;  // `spread::zones_first`
+};
+
 /// Picks from candidates. Who was picked already, its user knows (`was_given`).
 template <candidate_cursor Cursor>
 class replica_picker {
+  // Such a cursor ranks the nodes, so none comes twice; stepping back over it is expensive.
+  static constexpr bool is_ranking =
+      requires(Cursor const& at, bool (*accepts)(std::uint32_t)) { at.first_accepted(accepts); };
+
  public:
   constexpr replica_picker() = default;
-  /// `zone_of` is null where no two nodes share a zone.
-  constexpr replica_picker(Cursor from, std::uint32_t const* zone_of, std::size_t zones,
-                           spread how) noexcept
-      : start_(from),
-        at_(from),
-        zone_of_(how == spread::nodes ? nullptr : zone_of),
-        zones_left_(static_cast<std::uint32_t>(zones)),
-        relaxes_(how == spread::zones_first) {}
+  constexpr explicit replica_picker(replica_source<Cursor> const& from) noexcept
+      : from_(from), at_(from.start), node_(from.owner) {}
 
-  constexpr std::uint32_t node() const noexcept { return at_.node(); }
+  constexpr std::uint32_t node() const noexcept { return node_; }
 
-  /// On to the next candidate that stands apart from all given; false: there is none.
+  /// On to the next candidate that stands apart from all given; false: there is none. With
+  /// `may_skip` it may find one without walking there, which `gave` then does not know.
   template <class WasGiven>
-  constexpr bool next(WasGiven was_given) noexcept {
-    bool const has_all_zones = relaxes_ && zone_of_ != nullptr && !second_ && --zones_left_ == 0;
-    do {
+  constexpr bool next(WasGiven was_given, bool may_skip = true) noexcept {
+    bool const has_all_zones = from_.relaxes && is_by_zone() && --from_.zones == 0;
+    for (std::size_t failed = 0;; ++failed) {
       at_.advance();
       ++passed_;
       if (at_.done() || (has_all_zones && !second_)) {
-        if (zone_of_ == nullptr || !relaxes_ || second_) return false;
+        if (!from_.relaxes || !is_by_zone()) return false;
         second_ = true;
-        at_ = start_;
+        at_ = from_.start;
         passed_ = 0;
       }
-    } while (was_given(*this, at_.node()));
-    return true;
+      node_ = at_.node();
+      if (!was_given(*this, node_)) return true;
+      bool const has_shortcut = is_ranking ? is_by_zone() : from_.rare.groups != nullptr;
+      if (has_shortcut && may_skip && (failed & (failed - 1)) == 0 && skip(was_given)) return true;
+    }
   }
 
+  /// Whether nodes must differ in their zones, at this stage.
+  constexpr bool is_by_zone() const noexcept { return from_.zone_of != nullptr && !second_; }
   /// Whether two nodes may not stand in one set, at this stage.
   constexpr bool clash(std::uint32_t a, std::uint32_t b) const noexcept {
-    if (zone_of_ == nullptr || second_) return a == b;
-    return SYNOD_MUTANT(zone_counted_twice, zone_of_[a] == zone_of_[b], a == b);
+    if (!is_by_zone()) return a == b;
+    return SYNOD_MUTANT(zone_counted_twice, from_.zone_of[a] == from_.zone_of[b], a == b);
   }
 
-  /// Whether a candidate on the way here was given that clashes with `node`: by walking the way
-  /// again, for who did not write it down.
-  constexpr bool gave(std::uint32_t node) const noexcept {
-    Cursor way = start_;
-    if (second_) {  // in the first turn a zone's first candidate was given
-      while (zone_of_[way.node()] != zone_of_[node]) way.advance();
-      if (way.node() == node) return true;
-      way = start_;
+  /// Whether a candidate on the way here was given that clashes with `node`, the current one: by
+  /// walking the way again, for who did not write it down.
+  SYNOD_NOINLINE constexpr bool gave(std::uint32_t node) const noexcept {
+    auto const is_in_zone = [&](std::uint32_t i) {
+      return from_.zone_of[i] == from_.zone_of[node];
+    };
+    if constexpr (is_ranking) {
+      return from_.zone_of != nullptr && (from_.start.first_accepted(is_in_zone) == node) == second_;
+    } else {
+      Cursor way = from_.start;
+      if (second_) {  // in the first turn a zone's first candidate was given
+        while (!is_in_zone(way.node())) way.advance();
+        if (way.node() == node) return true;
+        way = from_.start;
+      }
+      for (std::size_t i = 0; i < passed_; ++i, way.advance()) {
+        if (clash(way.node(), node)) return true;
+      }
+      return false;
     }
-    for (std::size_t i = 0; i < passed_; ++i, way.advance()) {
-      if (clash(way.node(), node)) return true;
-    }
-    return false;
   }
 
  private:
-  Cursor start_{};
+  // All candidates so far clash, so the next replica is the first of all that does not.
+  SYNOD_NOINLINE constexpr bool skip(auto was_given) noexcept {
+    auto const accepts = [&](std::uint32_t node) { return !was_given(*this, node); };
+    if constexpr (is_ranking) {
+      node_ = from_.start.first_accepted(accepts);
+    } else {
+      auto const points = from_.rare.points(is_by_zone(), accepts);
+      if (points.data() == nullptr) return false;
+      node_ = first_among(at_, points, from_.rare.position, accepts);
+    }
+    return node_ != no_node;
+  }
+
+  replica_source<Cursor> from_;  // its `zones` count down, and include that of the current node
   Cursor at_{};
-  std::uint32_t const* zone_of_ = nullptr;
-  std::size_t passed_ = 0;        // candidates before this one, in this turn
-  std::uint32_t zones_left_ = 0;  // including that of the current node
-  bool relaxes_ = false;
+  std::size_t passed_ = 0;  // candidates before `at_`, in this turn
+  std::uint32_t node_ = no_node;
   bool second_ = false;  // the turn in which zones no longer matter
 };
 
@@ -141,7 +176,7 @@ class replica_picker {
 /// A forward range of names. It, its iterators and the names are good while the placement it came
 /// from is there, or any copy of that. No allocation. Up to 16 nodes a step costs O(1) for each
 /// candidate it passes; beyond, a walk looks back over its way instead of remembering it, so
-/// whoever lists many nodes does it cheaper by the call that fills a span of indices.
+/// whoever lists many nodes does it cheaper by the calls that fill a span.
 template <candidate_cursor Cursor, class Name>
 class replica_walk {
  public:
@@ -171,7 +206,7 @@ class replica_walk {
         }
         return given_ > remembered && picker.gave(node);
       };
-      if (!picker_.next(was_given)) given_ = found_;
+      if (!picker_.next(was_given, given_ < remembered)) given_ = found_;
       return *this;
     }
     constexpr iterator operator++(int) noexcept {
@@ -193,6 +228,11 @@ class replica_walk {
 
     static constexpr std::uint32_t remembered = 16;
 
+    constexpr explicit iterator(replica_walk const& walk) noexcept
+        : picker_(walk.from_),
+          nodes_(walk.nodes_),
+          found_(static_cast<std::uint32_t>(walk.size())) {}
+
     detail::replica_picker<Cursor> picker_;
     basic_ring_node<Name> const* nodes_ = nullptr;
     std::uint32_t found_ = 0;  // nodes there will be
@@ -201,35 +241,32 @@ class replica_walk {
   };
 
   constexpr replica_walk() = default;
-  /// The walk over `count.found` of the picker's nodes. Users ask a placement.
-  constexpr replica_walk(detail::replica_picker<Cursor> picker, basic_ring_node<Name> const* nodes,
+  /// The walk over `count.found` nodes of what `source()` returns. Users ask a placement.
+  constexpr replica_walk(auto source, basic_ring_node<Name> const* nodes,
                          replica_count count) noexcept
-      : shortfall_(count.shortfall) {
-    first_.picker_ = picker;
-    first_.nodes_ = nodes;
-    first_.found_ = static_cast<std::uint32_t>(count.found);
-  }
+      : from_(source()), nodes_(nodes), count_(count) {}
 
-  constexpr iterator begin() const noexcept { return first_; }
+  constexpr iterator begin() const noexcept { return iterator{*this}; }
   static constexpr iterator end() noexcept { return {}; }
 
-  constexpr std::size_t size() const noexcept { return first_.found_; }
+  constexpr std::size_t size() const noexcept { return count_.found; }
   constexpr bool empty() const noexcept { return size() == 0; }
   /// Replicas asked for that cannot be: there are too few nodes, or zones.
-  constexpr std::size_t shortfall() const noexcept { return shortfall_; }
+  constexpr std::size_t shortfall() const noexcept { return count_.shortfall; }
 
  private:
-  iterator first_;
-  std::size_t shortfall_ = 0;
+  detail::replica_source<Cursor> from_;
+  basic_ring_node<Name> const* nodes_ = nullptr;
+  replica_count count_;
 };
 
 namespace detail {
 
-/// The same into a span of indices: its first `count.found` elements. O(candidates passed x found).
+/// Fills all of `out`, which is not empty, with indices. O(candidates passed x replicas).
 template <candidate_cursor Cursor>
-constexpr void fill_replicas(replica_picker<Cursor> picker, replica_count count,
+constexpr void fill_replicas(replica_source<Cursor> const& from,
                              std::span<std::uint32_t> out) noexcept {
-  if (count.found == 0) return;
+  replica_picker<Cursor> picker{from};
   std::size_t filled = 0;
   auto const was_given = [&](auto const& at, std::uint32_t node) {
     for (std::size_t i = 0; i < filled; ++i) {
@@ -238,7 +275,36 @@ constexpr void fill_replicas(replica_picker<Cursor> picker, replica_count count,
     return false;
   };
   do out[filled++] = picker.node();
-  while (filled < count.found && picker.next(was_given));
+  while (filled < out.size() && picker.next(was_given));
+}
+
+/// Larger sets are marked in a bitmap.
+inline constexpr std::size_t few_replicas = 16;
+
+/// Calls `put(i, node)` for `count` replicas, at least one, in O(candidates passed). Returns false
+/// instead if the nodes and zones do not fit into a bitmap of 16 KiB on the stack.
+template <candidate_cursor Cursor>
+SYNOD_NOINLINE constexpr bool put_many_replicas(replica_source<Cursor> const& from,
+                                                std::size_t nodes, std::size_t count,
+                                                auto put) noexcept {
+  constexpr std::size_t words = 2048;
+  std::size_t const bits = nodes + (from.zone_of == nullptr ? 0 : from.zones);
+  if (bits > 64 * words) return false;
+  std::uint64_t given[words];  // by node, then by zone
+  for (std::size_t i = 0; 64 * i < bits; ++i) given[i] = 0;
+  auto const mark = [&](std::size_t bit) { given[bit / 64] |= std::uint64_t{1} << bit % 64; };
+  auto const was_given = [&](auto const& at, std::uint32_t node) {
+    std::size_t const bit = at.is_by_zone() ? nodes + from.zone_of[node] : node;
+    return (given[bit / 64] >> bit % 64 & 1) != 0;
+  };
+  replica_picker<Cursor> picker{from};
+  std::size_t filled = 0;
+  do {
+    put(filled++, picker.node());
+    mark(picker.node());
+    if (picker.is_by_zone()) mark(nodes + from.zone_of[picker.node()]);
+  } while (filled < count && picker.next(was_given));
+  return true;
 }
 
 }  // namespace detail

@@ -188,12 +188,7 @@ class basic_static_ring
 
   /// This ring without one node. Errors: no such node (`unknown`); the last one (`empty`).
   constexpr result<basic_static_ring> without(Name name) const noexcept {
-    std::uint32_t const gone = index_of(name);
-    if (gone == no_node) return detail::unknown_node(name);
-    if (size_ == 1) return detail::last_node(name);
-    std::array<node, Nodes> rest = nodes_;
-    std::copy(nodes().begin() + gone + 1, nodes().end(), rest.begin() + gone);
-    return make({rest.data(), size_ - std::size_t{1}});
+    return detail::placement_options::without<Name>(*this, std::span{&name, 1}, false);
   }
 
   /// This ring with another weight for one node. Errors: no such node (`unknown`), and as of
@@ -265,6 +260,15 @@ class basic_static_ring
   }
 
  private:
+  friend detail::placement_options;
+
+  static constexpr std::array<std::uint32_t, 2 * Nodes> removal_scratch() noexcept { return {}; }
+  constexpr result<basic_static_ring> removed(detail::node_removal const& removal) const noexcept {
+    std::array<node, Nodes> rest{};
+    removal.copy_rest(nodes(), rest.data());
+    return make({rest.data(), removal.remaining()});
+  }
+
   // The hash's top bits name a bucket; a bucket has its points in order, and a line for short.
   static constexpr unsigned bits = detail::bucket_bits_of(Points);
   static constexpr std::size_t buckets = std::size_t{1} << bits;

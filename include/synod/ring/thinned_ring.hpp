@@ -21,6 +21,8 @@
 #include "synod/ring/detail/node_changes.hpp"
 #include "synod/ring/detail/node_list.hpp"
 #include "synod/ring/detail/node_table.hpp"
+#include "synod/ring/detail/point_layout.hpp"
+#include "synod/ring/detail/rare_points.hpp"
 #include "synod/ring/detail/remade_placement.hpp"
 #include "synod/ring/detail/shared_array.hpp"
 #include "synod/ring/detail/thinning.hpp"
@@ -29,6 +31,22 @@
 #include "synod/ring/point.hpp"
 
 namespace synod::inline SYNOD_ABI {
+
+namespace detail {
+
+/// The points that the key sees come first.
+template <unsigned OneIn>
+std::uint32_t first_among(thinned_cursor<OneIn> const&, std::span<ring_point const> points,
+                          std::uint64_t hash, auto accepts) noexcept {
+  sight<OneIn> const eye{hash};
+  std::uint32_t const seen = first_from(points, hash, [&](ring_point each) {
+    return eye.sees(point_mark::of(each.point)) && accepts(each.node);
+  });
+  if (seen != no_node) return seen;
+  return first_from(points, hash, [&](ring_point each) { return accepts(each.node); });
+}
+
+}  // namespace detail
 
 /// A share of all keys that may be expected: what is counted comes to it as keys become many.
 struct expected_share {
@@ -67,7 +85,7 @@ struct basic_expected_share {
 /// an expectation.
 ///
 /// Otherwise as `basic_hash_ring`, but that `with`, `without` and `reweighted` make the next ring
-/// anew, in O(points log points): an immutable value, cheap to copy, safe to share.
+/// anew, in O(points): an immutable value, cheap to copy, safe to share.
 template <class Hash = xxh3, class Name = std::string_view, unsigned OneIn = 128>
 class basic_thinned_ring
     : public detail::remade_placement<basic_thinned_ring<Hash, Name, OneIn>, Hash, Name> {
@@ -79,7 +97,7 @@ class basic_thinned_ring
 
   basic_thinned_ring() = default;
 
-  /// A ring of these nodes. Errors as of `basic_hash_ring::make`. O(points log points).
+  /// A ring of these nodes. Errors as of `basic_hash_ring::make`. O(points).
   static result<basic_thinned_ring> make(std::span<node const> nodes,
                                          ring_options const& options = {}) noexcept {
     basic_thinned_ring made;
@@ -147,22 +165,27 @@ class basic_thinned_ring
     std::uint64_t count = 0;
     if (auto const many = detail::count_points(given, count, options_); many.code != errc::ok)
       return many;
-    auto sorted = detail::shared_array<ring_point>::allocate(count);
+    auto hashes = detail::shared_array<std::uint64_t>::allocate(count);
+    detail::point_store sorted;
     shares_ = detail::shared_array<basic_expected_share<Name>>::allocate(this->size());
-    if (!sorted || !shares_) return detail::ring_out_of_memory;
-    ring_point* next = sorted.data();
+    if (!hashes || !shares_ || !sorted.allocate(count)) return detail::ring_out_of_memory;
+    std::uint64_t* next = hashes.data();
     for (std::uint32_t i = 0; i < this->size(); ++i) {
       node const& of = nodes()[i];
       auto const points = static_cast<std::uint32_t>(detail::points_for(of.weight, options_));
       shares_[i] = {of.name, of.weight, points, {}};
       detail::virtual_nodes<Hash, Name> const points_of{of.name};
-      for (std::uint32_t v = 0; v < points; ++v) *next++ = {points_of[v], i};
+      for (std::uint32_t v = 0; v < points; ++v) *next++ = points_of[v];
     }
-    std::sort(sorted.data(), next);
-    if (!points_.lay_out(sorted.data(), static_cast<std::uint32_t>(count)) ||
-        !marks_.mark(points_)) {
+    auto const count_of = [this](std::uint32_t i) { return shares_[i].points; };
+    if (!detail::radix_layout::lay_out(sorted, hashes.data(), count, count_of))
       return detail::ring_out_of_memory;
-    }
+    hashes = {};
+    if (!points_.lay_out(detail::stored_points{sorted}, sorted.size()) || !marks_.mark(points_))
+      return detail::ring_out_of_memory;
+    rare_ = {nodes_.zones(), this->size(), count_of, [this](auto visit) {
+               for (std::size_t i = 0; i < points_.size(); ++i) visit(points_[i]);
+             }};
     count_shares();
     return {};
   }
@@ -189,6 +212,7 @@ class basic_thinned_ring
   detail::node_table<Name> nodes_;
   detail::flat_points points_;
   detail::point_marks marks_;
+  detail::rare_points rare_;
   detail::shared_array<basic_expected_share<Name>> shares_;
   ring_options options_;
 };

@@ -67,16 +67,12 @@ class basic_token_ring : public detail::placement_base<basic_token_ring<Hash, Na
   basic_token_ring() = default;
 
   /// The founding ring of these nodes, whatever their order. Errors as of `basic_hash_ring::make`.
-  /// O(tokens log tokens).
+  /// O(tokens).
   static result<basic_token_ring> make(std::span<node const> nodes) noexcept {
     std::uint64_t count = 0;
     basic_token_ring made;
     if (auto const no = made.begin(nodes, count); no.code != errc::ok) return no;
-    auto tokens = detail::shared_array<ring_point>::allocate(count);
-    if (!tokens || !made.found(tokens.data(), count)) return detail::ring_out_of_memory;
-    if (!made.finish(tokens.data(), static_cast<std::uint32_t>(count))) {
-      return detail::ring_out_of_memory;
-    }
+    if (!made.found(static_cast<std::uint32_t>(count))) return detail::ring_out_of_memory;
     return made;
   }
 
@@ -94,40 +90,42 @@ class basic_token_ring : public detail::placement_base<basic_token_ring<Hash, Na
     if (tokens.size() > max_ring_points) {
       return error{errc::too_large, "ring: more than 2^31 points", max_ring_points};
     }
-    auto sorted = detail::shared_array<ring_point>::allocate(tokens.size());
-    auto has = detail::shared_array<bool>::allocate(nodes.size());
-    if (!sorted || !has) return detail::ring_out_of_memory;
-    std::fill(has.data(), has.data() + nodes.size(), false);
+    auto points = detail::shared_array<std::uint64_t>::allocate(tokens.size());
+    auto indices = index_list::allocate(nodes.size());
+    if (!points || !indices) return detail::ring_out_of_memory;
+    std::fill(indices.data(), indices.data() + nodes.size(), no_node);
     for (std::uint32_t i = 0; i < tokens.size(); ++i) {
       if (tokens[i].node >= nodes.size()) {
         return error{errc::unknown, "ring: a token refers to an unknown node", i};
       }
-      has[tokens[i].node] = true;
-      sorted[i] = {tokens[i].point, i};
+      indices[tokens[i].node] = 0;
+      points[i] = tokens[i].point;
     }
     for (std::size_t i = 0; i < nodes.size(); ++i) {
-      if (!has[i]) return detail::node_error(errc::empty, "ring: a node without tokens", nodes, i);
+      if (indices[i] == no_node)
+        return detail::node_error(errc::empty, "ring: a node without tokens", nodes, i);
+      indices[i] = made.index_of(nodes[i].name);
     }
-    std::sort(sorted.data(), sorted.data() + tokens.size());
+    detail::point_store sorted;
+    if (!sort(std::move(points), sorted)) return detail::ring_out_of_memory;
     std::size_t twice = tokens.size();
-    for (std::size_t i = 1; i < tokens.size(); ++i) {
-      bool const same = sorted[i - 1].point == sorted[i].point;
-      if (same) twice = std::min<std::size_t>(twice, sorted[i].node);
+    detail::stored_points at{sorted};
+    for (std::uint64_t before = at.point(); ++at, !at.done(); before = at.point()) {
+      if (at.point() == before) twice = std::min<std::size_t>(twice, at.slot());
     }
     if (twice < tokens.size())
       return named_error{{errc::duplicate, "ring: duplicate token", twice},
                          detail::printable_name(nodes[tokens[twice].node].name)};
-    for (std::size_t i = 0; i < tokens.size(); ++i) {
-      sorted[i].node = made.index_of(nodes[tokens[sorted[i].node].node].name);
-    }
-    if (!made.finish(sorted.data(), static_cast<std::uint32_t>(tokens.size()))) {
-      return detail::ring_out_of_memory;
-    }
+    auto const for_each_token = [&](auto visit) {
+      for (detail::stored_points each{sorted}; !each.done(); ++each)
+        visit(ring_point{each.point(), indices[tokens[each.slot()].node]});
+    };
+    if (!made.finish(sorted.size(), for_each_token)) return detail::ring_out_of_memory;
     return made;
   }
 
   /// This ring and further nodes, which join in order of the list. Errors as of `make`; places are
-  /// indices in the list given. O(tokens) once, and O(nodes) for each node added.
+  /// indices in the list given. O(tokens), up to logarithms.
   result<basic_token_ring> with(std::span<node const> added) const noexcept {
     if (this->empty()) return make(added);
     return detail::make_with(nodes(), added,
@@ -154,22 +152,7 @@ class basic_token_ring : public detail::placement_base<basic_token_ring<Hash, Na
 
   /// This ring without one node. Errors: no such node (`unknown`); the last one (`empty`).
   result<basic_token_ring> without(Name name) const noexcept {
-    return without(std::span<Name const>{&name, 1});
-  }
-  /// Removes several nodes in this order. An error has the index in `names`. Cost as of `with`.
-  result<basic_token_ring> without(std::span<Name const> names) const noexcept {
-    if (names.empty()) return *this;
-    detail::node_removal<Name> removal;
-    if (auto const no = removal.build(*this, names); no.code != errc::ok) return no;
-    basic_token_ring made;
-    std::uint64_t count = 0;
-    if (auto const no = made.begin(removal.rest(), count); no.code != errc::ok) return no;
-    detail::token_allocation tokens;
-    if (!load(tokens, point_count())) return detail::ring_out_of_memory;
-    for (Name const& name : names) {
-      if (!tokens.change_quota(index_of(name), 0)) return detail::ring_out_of_memory;
-    }
-    return std::move(made).take_over(tokens, [&](std::uint32_t i) { return removal.new_index(i); });
+    return this->without(std::span{&name, 1});
   }
 
   /// This ring with another weight for one node: heavier, it only gains keys; lighter, it only
@@ -235,21 +218,48 @@ class basic_token_ring : public detail::placement_base<basic_token_ring<Hash, Na
  private:
   friend detail::placement_options;
 
+  using index_list = detail::shared_array<std::uint32_t>;
+
   // For `with_only`: removes, then adds and reweights in the order of the list.
   result<basic_token_ring> remake(std::span<node const> listed) const noexcept {
-    detail::unlisted_nodes<Name> gone;
+    basic_token_ring made;
+    std::uint64_t quotas = 0;
+    if (auto const no = made.begin(listed, quotas); no.code != errc::ok) return no;
+    auto const moved_to = nodes_.indices_in(made.nodes_);
+    auto const gone = detail::unmatched(moved_to);
     auto differing = detail::shared_array<node>::allocate(listed.size());
-    if (!differing || !gone.build(*this, listed)) return detail::ring_out_of_memory;
-    if (gone.names().size() == this->size()) return make(listed);
+    if (!gone || !differing) return detail::ring_out_of_memory;
+    if (gone.size() == this->size()) {
+      if (!made.found(static_cast<std::uint32_t>(quotas))) return detail::ring_out_of_memory;
+      return made;
+    }
     // Only these: rebalancing a node whose weight stays would move keys for no reason.
     node* const end =
         std::copy_if(listed.begin(), listed.end(), differing.data(), [this](node const& each) {
           std::uint32_t const i = index_of(each.name);
           return i == no_node || nodes()[i].weight != each.weight;
         });
-    auto const rest = without(gone.names());
-    if (!rest) return rest.error();
-    return rest->changed(listed, {differing.data(), end});
+    return std::move(made).follow(*this, {{gone.data(), gone.size()}, {moved_to.data(), this->size()}},
+                                  {differing.data(), end}, quotas);
+  }
+
+  result<basic_token_ring> removed(detail::node_removal const& removal) const noexcept {
+    basic_token_ring made;
+    made.nodes_ = nodes_;
+    if (!made.nodes_.renumber(removal.moved_to, removal.remaining()))
+      return detail::ring_out_of_memory;
+    return std::move(made).follow(*this, removal, {}, 0);
+  }
+
+  // A ring of these nodes, all of this ring's among them, after each of `listed` got its new quota.
+  result<basic_token_ring> changed(std::span<node const> all,
+                                   std::span<node const> listed) const noexcept {
+    basic_token_ring made;
+    std::uint64_t quotas = 0;
+    if (auto const no = made.begin(all, quotas); no.code != errc::ok) return no;
+    auto const moved_to = nodes_.indices_in(made.nodes_);
+    if (!moved_to) return detail::ring_out_of_memory;
+    return std::move(made).follow(*this, {{}, {moved_to.data(), this->size()}}, listed, quotas);
   }
 
   std::uint32_t quota(std::uint32_t i) const noexcept {
@@ -261,105 +271,109 @@ class basic_token_ring : public detail::placement_base<basic_token_ring<Hash, Na
     return no.code == errc::ok ? detail::count_points(given, quotas) : no;
   }
 
-  // A node's arcs add up to its part but for a hash or two an arc.
-  bool found(ring_point* out, std::uint64_t count) const noexcept {
-    auto order = detail::shared_array<detail::founding_token>::allocate(count);
-    auto lengths = detail::shared_array<ring_share::count>::allocate(this->size());
-    if (!order || !lengths) return false;
-    detail::founding_token* next = order.data();
-    for (std::uint32_t i = 0; i < this->size(); ++i) {
-      lengths[i] = 0;
-      detail::virtual_nodes<Hash, Name> const points_of{nodes()[i].name};
-      for (std::uint32_t v = 0; v < quota(i); ++v) {
-        *next++ = {points_of[v], i, v};
-        lengths[i] += detail::founding_length(v, quota(i));
-      }
-    }
-    std::sort(order.data(), next);
-    ring_share::count const each = ring_share::whole().hashes / count;
-    std::uint64_t end = 0;
-    for (std::uint64_t t = 0; t < count; ++t) {
-      detail::founding_token const& at = order[t];
-      ring_share::count const of_node = each * quota(at.node);
-      auto const length =
-          of_node * detail::founding_length(at.number, quota(at.node)) / lengths[at.node];
-      end += static_cast<std::uint64_t>(length);
-      out[t] = {t + 1 == count ? ~std::uint64_t{0} : end - 1, at.node};
-    }
-    return true;
+  // Each point's slot becomes its index in `points`.
+  static bool sort(detail::shared_array<std::uint64_t> points,
+                   detail::point_store& sorted) noexcept {
+    return sorted.allocate(points.size()) &&
+           detail::radix_layout::lay_out(sorted, points.data(), points.size(),
+                                         [](std::uint32_t) { return 1U; });
   }
 
-  bool finish(ring_point const* tokens, std::uint32_t count) noexcept {
+  // Founding tokens stand in the order of their nodes' hashed points.
+  bool found(std::uint32_t count) noexcept {
+    auto points = detail::shared_array<std::uint64_t>::allocate(count);
+    auto arcs = detail::shared_array<ring_point>::allocate(count);  // each length with its node
+    if (!points || !arcs) return false;
+    ring_share::count const each = ring_share::whole().hashes / count;
+    for (std::uint32_t i = 0, at = 0, before = 0; i < this->size(); ++i, at += before) {
+      std::uint32_t const tokens = quota(i);
+      if (tokens != before) detail::found_arcs(tokens, each * tokens, arcs.data() + at);
+      ring_point const* const lengths = arcs.data() + at - (tokens == before ? tokens : 0);
+      detail::virtual_nodes<Hash, Name> const points_of{nodes()[i].name};
+      for (std::uint32_t v = 0; v < tokens; ++v) {
+        points[at + v] = points_of[v];
+        arcs[at + v] = {lengths[v].point, i};
+      }
+      before = tokens;
+    }
+    detail::point_store order;
+    if (!sort(std::move(points), order)) return false;
+    for (detail::stored_points at{order}; !at.done(); ++at) {  // on its own, so that loads overlap
+      ring_point const arc = arcs[at.slot()];
+      order.points()[at.position()] = arc.point;
+      order.slots()[at.position()] = arc.node;
+    }
+    arcs = {};
+    return finish(count, [&](auto visit) {
+      std::uint64_t end = 0;
+      std::uint32_t left = count;
+      for (detail::stored_points at{order}; !at.done(); ++at) {
+        end += at.point();
+        visit(ring_point{--left == 0 ? ~std::uint64_t{0} : end - 1, at.slot()});
+      }
+    });
+  }
+
+  // `for_each_token(visit)` visits them in order.
+  bool finish(std::uint32_t count, auto for_each_token) noexcept {
     shares_ = detail::shared_array<basic_node_share<Name>>::allocate(this->size());
     if (!shares_ || !points_.begin(count, this->size())) return false;
     for (std::uint32_t i = 0; i < this->size(); ++i) {
       shares_[i] = {nodes()[i].name, nodes()[i].weight, 0, {}};
     }
     detail::ordered_layout layout{points_.store()};
-    auto const beyond_last = ring_share::whole().hashes - tokens[count - 1].point;
-    for (std::uint32_t i = 0; i < count; ++i) {
-      layout.append(tokens[i]);
-      basic_node_share<Name>& owner = shares_[tokens[i].node];
-      owner.points += 1;
-      owner.share +=
-          {i == 0 ? beyond_last + tokens[0].point : tokens[i].point - tokens[i - 1].point};
-    }
+    for_each_token([&](ring_point token) {
+      layout.append(token);
+      ++shares_[token.node].points;
+    });
     layout.finish();
-    return points_.lay_lines();
-  }
-
-  // These tokens and quotas, as they are.
-  bool load(detail::token_allocation& tokens, std::size_t room) const noexcept {
-    if (!tokens.allocate(static_cast<std::size_t>(room), static_cast<std::uint32_t>(this->size())))
-      return false;
-    for (std::uint32_t i = 0; i < this->size(); ++i) tokens.set_quota(i, quota(i));
-    for (auto at = points(); !at.done(); at.advance()) tokens.append(*at);
-    tokens.index();
+    if (!points_.lay_lines()) return false;
+    add_shares(points_, shares_);
+    rare_ = detail::rare_points_of(points_, nodes_.zones(), shares_);
     return true;
   }
 
-  // A ring of these nodes, all of this ring's among them, after each of `listed` got its new quota.
-  result<basic_token_ring> changed(std::span<node const> all,
-                                   std::span<node const> listed) const noexcept {
-    basic_token_ring made;
-    std::uint64_t room = 0;
-    if (auto const no = made.begin(all, room); no.code != errc::ok) return no;
-    room += point_count();
+  // This ring has its nodes already. It gets the tokens of `old` after those of `removal` have left
+  // and each of `listed` got its new quota, which adds at most `more` tokens.
+  result<basic_token_ring> follow(basic_token_ring const& old, detail::node_removal const& removal,
+                                  std::span<node const> listed, std::uint64_t more) && noexcept {
+    std::uint64_t const room = old.point_count() + more;
     if (room > max_ring_points) return error{errc::too_large, "ring: more than 2^31 points", 0};
+    // While they change, the nodes of both rings are numbered together, in order of names.
+    auto const count = static_cast<std::uint32_t>(this->size() + removal.gone.size());
+    auto of_old = index_list::allocate(old.size());
+    auto of_new = index_list::allocate(this->size());
+    auto to_new = index_list::allocate(count);
     detail::token_allocation tokens;
-    auto indices = detail::shared_array<std::uint32_t>::allocate(this->size());
-    if (!indices ||
-        !tokens.allocate(static_cast<std::size_t>(room), static_cast<std::uint32_t>(made.size()))) {
+    if (!of_old || !of_new || !to_new || !tokens.allocate(static_cast<std::size_t>(room), count))
       return detail::ring_out_of_memory;
+    for (std::uint32_t both = 0, i = 0, k = 0; both < count; ++both) {
+      bool const stays = i < old.size() && removal.moved_to[i] == k;
+      bool const leaves = i < old.size() && removal.moved_to[i] == no_node &&
+                          (k == this->size() || old.nodes()[i].name < nodes()[k].name);
+      tokens.load_quotas(both, stays || leaves ? old.quota(i) : 0, leaves ? 0 : quota(k));
+      to_new[both] = k;
+      if (stays || leaves) of_old[i++] = both;
+      if (!leaves) of_new[k++] = both;
     }
-    for (std::uint32_t i = 0; i < this->size(); ++i) {
-      indices[i] = made.index_of(nodes()[i].name);
-      tokens.set_quota(indices[i], quota(i));
-    }
-    for (auto at = points(); !at.done(); at.advance()) {
-      tokens.append({(*at).point, indices[(*at).node]});
+    for (auto at = old.points(); !at.done(); at.advance()) {
+      tokens.append({(*at).point, of_old[(*at).node]});
     }
     tokens.index();
-    for (node const& each : listed) {
-      std::uint32_t const i = made.index_of(each.name);
-      if (!tokens.change_quota(i, made.quota(i))) return detail::ring_out_of_memory;
-    }
-    return std::move(made).take_over(tokens, [](std::uint32_t i) { return i; });
-  }
-
-  template <class IndexOf>
-  result<basic_token_ring> take_over(detail::token_allocation const& tokens,
-                                     IndexOf index_of) && noexcept {
-    auto renamed = detail::shared_array<ring_point>::allocate(tokens.size());
-    if (!renamed) return detail::ring_out_of_memory;
-    ring_point* next = renamed.data();
-    tokens.in_order([&](ring_point token) { *next++ = {token.point, index_of(token.node)}; });
-    if (!finish(renamed.data(), tokens.size())) return detail::ring_out_of_memory;
+    bool is_done = true;
+    for (std::uint32_t const i : removal.gone) is_done = is_done && tokens.change_quota(of_old[i]);
+    for (node const& each : listed)
+      is_done = is_done && tokens.change_quota(of_new[index_of(each.name)]);
+    auto const for_each_token = [&](auto visit) {
+      tokens.in_order([&](ring_point token) { visit(ring_point{token.point, to_new[token.node]}); });
+    };
+    if (!is_done || !finish(tokens.size(), for_each_token)) return detail::ring_out_of_memory;
     return std::move(*this);
   }
 
   detail::node_table<Name> nodes_;
   detail::line_table points_;
+  detail::rare_points rare_;
   detail::shared_array<basic_node_share<Name>> shares_;
 };
 

@@ -101,17 +101,24 @@ class typed_ring {
     return build(entries_of(std::forward<Nodes>(nodes)), option);
   }
 
-  result<typed_ring> with(Node added) const {
+  /// On an rvalue, `with`, `without` and `replaced` work in place where `Placement` does.
+  result<typed_ring> with(Node added) const& { return typed_ring{*this}.with(std::move(added)); }
+  result<typed_ring> with(Node added) && {
     entry_ptr const one = std::make_shared<entry const>(std::move(added));
-    return successor(placement_.with(one->view()), {&one, 1});
+    return become([&](Placement&& from) { return std::move(from).with(one->view()); }, {&one, 1});
   }
   /// Adds all of them or none. Moves or copies them as `make` does.
   template <class Nodes>
     requires(!std::convertible_to<Nodes, Node> && requires(Nodes& all) { std::begin(all); })
-  result<typed_ring> with(Nodes&& added) const {
+  result<typed_ring> with(Nodes&& added) const& {
+    return typed_ring{*this}.with(std::forward<Nodes>(added));
+  }
+  template <class Nodes>
+    requires(!std::convertible_to<Nodes, Node> && requires(Nodes& all) { std::begin(all); })
+  result<typed_ring> with(Nodes&& added) && {
     auto const all = entries_of(std::forward<Nodes>(added));
     std::vector<node_view> const views = views_of(all);
-    return successor(placement_.with(std::span{views}), all);
+    return become([&](Placement&& from) { return std::move(from).with(std::span{views}); }, all);
   }
   template <std::same_as<Node> Same>
   result<typed_ring> with(std::initializer_list<Same> added) const
@@ -121,14 +128,21 @@ class typed_ring {
   }
 
   /// Takes one name or several, and then perhaps `allow_empty`.
-  result<typed_ring> without(name_type name) const {
-    return successor(placement_.without(name), {});
+  result<typed_ring> without(name_type name) const& { return typed_ring{*this}.without(name); }
+  result<typed_ring> without(name_type name) && {
+    return become([&](Placement&& from) { return std::move(from).without(name); }, {});
   }
   template <class Names = std::initializer_list<detail::given_name<name_type>>, class... AllowEmpty>
-  result<typed_ring> without(Names const& names, AllowEmpty... empty) const
+  result<typed_ring> without(Names const& names, AllowEmpty... empty) const&
     requires requires(Placement const& from) { from.without(names, empty...); }
   {
-    return successor(placement_.without(names, empty...), {});
+    return typed_ring{*this}.without(names, empty...);
+  }
+  template <class Names = std::initializer_list<detail::given_name<name_type>>, class... AllowEmpty>
+  result<typed_ring> without(Names const& names, AllowEmpty... empty) &&
+    requires requires(Placement const& from) { from.without(names, empty...); }
+  {
+    return become([&](Placement&& from) { return std::move(from).without(names, empty...); }, {});
   }
   template <detail::number_for<name_type> Given>
   result<typed_ring> without(std::initializer_list<Given> names, auto... empty) const {
@@ -145,7 +159,10 @@ class typed_ring {
 
   /// Replaces the node of the same name, and applies its weight and zone if `Projection` gives
   /// them. Errors: `unknown`; those of `Placement` for the weight.
-  result<typed_ring> replaced(Node changed) const {
+  result<typed_ring> replaced(Node changed) const& {
+    return typed_ring{*this}.replaced(std::move(changed));
+  }
+  result<typed_ring> replaced(Node changed) && {
     description const wanted = describe(changed);
     std::uint32_t const index = placement_.index_of(wanted.name);
     if (index == no_node) return detail::unknown_node(name_type{wanted.name});
@@ -156,8 +173,10 @@ class typed_ring {
       return redescribed(index, std::move(changed));
     entry_ptr const one = std::make_shared<entry const>(std::move(changed), *table_.get()[index]);
     if constexpr (weighted_placement<Placement>) {
-      if (is_reweighted)
-        return successor(placement_.reweighted(old.name, wanted.weight), {&one, 1});
+      auto const reweight = [&](Placement&& from) {
+        return std::move(from).reweighted(one->view().name, wanted.weight);
+      };
+      if (is_reweighted) return become(reweight, {&one, 1});
     }
     return successor(result<Placement>{placement_}, {&one, 1});
   }
@@ -396,17 +415,38 @@ class typed_ring {
     return typed_ring{}.successor(Placement::make(std::span<node_view const>{views}, option...),
                                   all);
   }
+  /// Consumes this ring, unless `change` of its placement fails.
+  result<typed_ring> become(auto change, std::span<entry_ptr const> added) {
+    std::span<entry_ptr const> const old{table_.get(), size()};
+    result<typed_ring> next = assemble(change(std::move(placement_)), old, added);
+    if (next) *this = {};
+    return next;
+  }
   result<typed_ring> successor(result<Placement>&& placed, std::span<entry_ptr const> added) const {
+    return assemble(std::move(placed), {table_.get(), size()}, added);
+  }
+  static result<typed_ring> assemble(result<Placement>&& placed, std::span<entry_ptr const> old,
+                                     std::span<entry_ptr const> added) {
     if (!placed) return placed.error();
     typed_ring next;
     next.placement_ = std::move(placed).value();
+    auto const nodes = next.placement_.nodes();
     // Not `reset(new ...[])`: if `reset` throws, g++ 12 destroys the elements twice.
-    next.table_ = std::make_unique<entry_ptr[]>(next.placement_.size());
-    for (std::span<entry_ptr const> const some :
-         {std::span<entry_ptr const>{table_.get(), size()}, added}) {
-      for (entry_ptr const& each : some) {
-        std::uint32_t const index = next.placement_.index_of(each->view().name);
-        if (index != no_node) next.table_.get()[index] = each;
+    next.table_ = std::make_unique<entry_ptr[]>(nodes.size());
+    entry_ptr* const table = next.table_.get();
+    std::size_t missing = nodes.size();
+    for (std::span<entry_ptr const> const some : {added, old}) {
+      std::uint32_t expected = 0;  // most nodes keep their order, which saves the search
+      for (std::size_t i = 0; i < some.size() && missing > 0; ++i) {
+        name_type const name = some[i]->view().name;
+        bool const is_next = expected < nodes.size() && nodes[expected].name == name;
+        std::uint32_t const index = is_next ? expected : next.placement_.index_of(name);
+        if (index == no_node) continue;
+        if (!table[index]) {
+          table[index] = some[i];
+          --missing;
+        }
+        expected = index + 1;
       }
     }
     return next;

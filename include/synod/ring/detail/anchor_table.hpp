@@ -18,6 +18,7 @@
 #include "synod/ring/detail/shared_array.hpp"
 #include "synod/ring/jump_back.hpp"
 #include "synod/ring/node.hpp"
+#include "synod/ring/point.hpp"
 
 namespace synod::inline SYNOD_ABI::detail {
 
@@ -83,6 +84,12 @@ class anchor_cursor {
   constexpr void advance() noexcept {
     do next_bucket();
     while (stage_ != end && !view_.works(bucket_));
+  }
+
+  /// As `detail::first_among`, where each point is a bucket.
+  constexpr std::uint32_t first_among(std::span<ring_point const> points, std::uint64_t position,
+                                      auto accepts) const noexcept {
+    return stage_ == chosen ? order_.first_among(points, position, accepts) : no_node;
   }
 
  private:

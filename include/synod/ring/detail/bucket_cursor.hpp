@@ -4,10 +4,13 @@
 
 #include <bit>
 #include <cstdint>
+#include <span>
 
 #include "synod/base/abi.hpp"
 #include "synod/base/mutant.hpp"
 #include "synod/ring/bucket.hpp"
+#include "synod/ring/node.hpp"
+#include "synod/ring/point.hpp"
 
 namespace synod::inline SYNOD_ABI::detail {
 
@@ -26,6 +29,7 @@ class bucket_scan {
 
   constexpr bool done() const noexcept { return step_ == span_; }
   constexpr std::uint32_t bucket() const noexcept { return step_ ^ turned_; }
+  constexpr std::uint64_t step_of(std::uint64_t bucket) const noexcept { return bucket ^ turned_; }
   constexpr void advance() noexcept {
     ++step_;
     to_bucket();
@@ -75,6 +79,18 @@ class bucket_cursor {
       scans_ = true;
       scan_ = {hash_, buckets_};
     }
+  }
+
+  /// As `detail::first_among`, where each point is a bucket.
+  constexpr std::uint32_t first_among(std::span<ring_point const> points, std::uint64_t,
+                                      auto accepts) const noexcept {
+    ring_point first{~std::uint64_t{0}, no_node};
+    if (!scans_ || std::uint64_t{points.size()} * points.size() > buckets_) return no_node;
+    for (ring_point const each : points) {
+      std::uint64_t const step = scan_.step_of(each.point);
+      if (step < first.point && accepts(each.node)) first = {step, each.node};
+    }
+    return first.node;
   }
 
  private:

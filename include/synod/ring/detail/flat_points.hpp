@@ -24,17 +24,18 @@ class flat_points {
  public:
   flat_points() = default;
 
-  /// Takes over points in their order. False when the memory is not to be had. O(points).
-  bool lay_out(ring_point const* points, std::uint32_t count) noexcept {
+  /// Takes over points in their order, from an iterator. False when the memory is not to be had.
+  /// O(points).
+  bool lay_out(auto points, std::uint32_t count) noexcept {
     bits_ = std::max(1u, static_cast<unsigned>(std::bit_width(count / 8)));
     places_ = shared_array<std::uint64_t>::allocate(count);
     owners_ = shared_array<std::uint32_t>::allocate(count);
     starts_ = shared_array<std::uint32_t>::allocate((std::size_t{1} << bits_) + 1);
     if (!places_ || !owners_ || !starts_) return false;
     std::size_t bucket = 0;
-    for (std::uint32_t i = 0; i < count; ++i) {
-      places_[i] = points[i].point;
-      owners_[i] = points[i].node;
+    for (std::uint32_t i = 0; i < count; ++i, ++points) {
+      places_[i] = (*points).point;
+      owners_[i] = (*points).node;
       while (bucket <= bucket_of(places_[i])) starts_[bucket++] = i;
     }
     while (bucket < starts_.size()) starts_[bucket++] = count;

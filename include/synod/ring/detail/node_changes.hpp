@@ -38,22 +38,6 @@ auto make_with(std::span<Node const> nodes, std::span<Node const> added, Make ma
   return after_first(made.error(), nodes.size());
 }
 
-/// `make` of a placement's nodes but the named one.
-template <class Placement, class Name, class Make>
-result<Placement> make_without(Placement const& from, Name name, Make make) noexcept {
-  using node = basic_ring_node<Name>;
-  std::uint32_t const gone = from.index_of(name);
-  if (gone == no_node) return unknown_node(name);
-  if (from.size() == 1) return last_node(name);
-  auto rest = shared_array<node>::allocate(from.size());
-  if (!rest) return ring_out_of_memory;
-  std::size_t count = 0;
-  for (std::size_t i = 0; i < from.size(); ++i) {
-    if (i != gone) rest[count++] = from.nodes()[i];
-  }
-  return make(std::span<node const>{rest.data(), count});
-}
-
 /// `make` of a placement's nodes, with another weight for the named one.
 template <class Placement, class Name, class Make>
 result<Placement> make_reweighted(Placement const& from, Name name, double weight,

@@ -142,6 +142,10 @@ concept node_list =
       kept_node<Name>(*std::begin(list));
       requires std::is_lvalue_reference_v<decltype(*std::begin(list))>;
     };
+/// Names in any range, which may make them while it is read.
+template <class Names, class Name>
+concept name_list = !std::convertible_to<Names const&, Name> &&
+                    requires(Names const& names) { as_name<Name>(*std::begin(names)); };
 template <class List>
 using listed_type = std::remove_cvref_t<decltype(*std::begin(std::declval<List const&>()))>;
 

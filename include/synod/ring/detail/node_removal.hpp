@@ -14,71 +14,62 @@
 
 namespace synod::inline SYNOD_ABI::detail {
 
-template <class Name>
-class node_removal {
- public:
-  /// Errors, with the index in `names`: a missing or repeated name (`unknown`); no node would be
-  /// left (`empty`).
-  template <class Placement>
-  named_error build(Placement const& from, std::span<Name const> names) noexcept {
-    indices_ = shared_array<std::uint32_t>::allocate(from.size());
-    if (!indices_) return ring_out_of_memory;
-    for (std::uint32_t i = 0; i < from.size(); ++i) indices_[i] = i;
-    for (std::size_t i = 0; i < names.size(); ++i) {
-      std::uint32_t const gone = from.index_of(names[i]);
-      if (gone == no_node || indices_[gone] == no_node) return unknown_node(names[i], i);
-      if (i + 1 == from.size()) return last_node(names[i], i);
-      indices_[gone] = no_node;
-    }
-    rest_ = shared_array<basic_ring_node<Name>>::allocate(from.size() - names.size());
-    if (!rest_) return ring_out_of_memory;
-    std::uint32_t count = 0;
-    for (std::uint32_t i = 0; i < from.size(); ++i) {
-      if (indices_[i] == no_node) continue;
-      rest_[count] = from.nodes()[i];
-      indices_[i] = count++;
-    }
-    return {};
-  }
+/// Some, but not all, of a placement's nodes.
+struct node_removal {
+  /// Their indices, in the order of removal.
+  std::span<std::uint32_t const> gone;
+  /// For each old index the new one, or `no_node`. The other nodes keep their order.
+  std::span<std::uint32_t const> moved_to;
 
-  /// In their previous order.
-  std::span<basic_ring_node<Name> const> rest() const noexcept {
-    return {rest_.data(), rest_.size()};
+  constexpr std::size_t remaining() const noexcept { return moved_to.size() - gone.size(); }
+  /// Writes the `remaining()` nodes.
+  template <class Node>
+  constexpr void copy_rest(std::span<Node const> nodes, Node* rest) const noexcept {
+    for (std::size_t i = 0; i < nodes.size(); ++i) {
+      if (moved_to[i] != no_node) rest[moved_to[i]] = nodes[i];
+    }
   }
-  /// The index in `rest()` of the node that had index `old`.
-  std::uint32_t new_index(std::uint32_t old) const noexcept { return indices_[old]; }
-
- private:
-  shared_array<basic_ring_node<Name>> rest_;
-  shared_array<std::uint32_t> indices_;
 };
 
-/// The nodes of a placement that a new list of nodes omits.
-template <class Name>
-class unlisted_nodes {
- public:
-  /// Returns false when out of memory.
-  template <class Placement>
-  bool build(Placement const& from, std::span<basic_ring_node<Name> const> listed) noexcept {
-    auto is_listed = shared_array<bool>::allocate(from.size());
-    names_ = shared_array<Name>::allocate(from.size());
-    if (!is_listed || !names_) return false;
-    for (std::size_t i = 0; i < from.size(); ++i) is_listed[i] = false;
-    for (auto const& each : listed) {
-      if (std::uint32_t const i = from.index_of(each.name); i != no_node) is_listed[i] = true;
-    }
-    for (std::size_t i = from.size(); i-- > 0;) {
-      if (!is_listed[i]) names_[count_++] = from.nodes()[i].name;
-    }
-    return true;
+/// Finds the named nodes, in `scratch` of twice as many elements as there are nodes. The error is
+/// that of the first name that could not be removed on its own, with its index in `names`: a
+/// missing or repeated name (`unknown`); that of `check(index, nodes left)`; no node would be left
+/// (`empty`).
+template <class Name, class Placement, class Check>
+constexpr named_error find_removal(Placement const& from, auto const& names, bool may_empty,
+                                   Check check, std::uint32_t* scratch,
+                                   node_removal& found) noexcept {
+  std::size_t const size = from.size();
+  std::uint32_t* const moved_to = scratch;
+  std::uint32_t* const gone = scratch + size;
+  for (std::size_t i = 0; i < size; ++i) moved_to[i] = 0;
+  std::size_t count = 0;
+  for (auto const& given : names) {
+    Name const name = as_name<Name>(given);
+    std::uint32_t const index = from.index_of(name);
+    if (index == no_node || moved_to[index] == no_node) return unknown_node(name, count);
+    if (auto const no = check(index, size - count); no.code != errc::ok) return at_place(no, count);
+    if (count + 1 == size && !may_empty) return last_node(name, count);
+    moved_to[gone[count++] = index] = no_node;
   }
+  for (std::uint32_t i = 0, next = 0; i < size; ++i) {
+    if (moved_to[i] != no_node) moved_to[i] = next++;
+  }
+  found = {{gone, count}, {moved_to, size}};
+  return {};
+}
 
-  /// From the last node to the first. This order of removal decides owners, so it is fixed.
-  std::span<Name const> names() const noexcept { return {names_.data(), count_}; }
-
- private:
-  shared_array<Name> names_;
-  std::size_t count_ = 0;
-};
+/// The indices that have no match, from the last to the first; null when out of memory. This order
+/// of removal decides owners, so it is fixed.
+inline shared_array<std::uint32_t> unmatched(shared_array<std::uint32_t> const& matches) noexcept {
+  if (!matches) return {};
+  std::size_t count = 0;
+  for (std::size_t i = 0; i < matches.size(); ++i) count += matches[i] == no_node;
+  auto gone = shared_array<std::uint32_t>::allocate(count);
+  for (std::uint32_t i = 0; gone && count > 0; ++i) {
+    if (matches[i] == no_node) gone[--count] = i;
+  }
+  return gone;
+}
 
 }  // namespace synod::inline SYNOD_ABI::detail

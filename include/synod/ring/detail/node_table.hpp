@@ -106,17 +106,39 @@ class node_table {
     return commit(std::move(texts), std::move(nodes));
   }
 
-  /// Takes a node out of a table that is in order of names. False when the memory is not to be had;
-  /// then nothing has changed. O(all nodes).
-  bool remove(std::uint32_t index) noexcept {
-    auto nodes = shared_array<node>::allocate(size() - 1);
-    if (!nodes) return false;
-    std::copy(nodes_.data(), nodes_.data() + index, nodes.data());
-    std::copy(nodes_.data() + index + 1, nodes_.data() + size(), nodes.data() + index);
-    return commit(texts_, std::move(nodes)).code == errc::ok;
+  /// Moves node i to `moved_to[i]`, or drops it for `no_node`, so that `count` nodes are left. A
+  /// table in order of names has to stay so. False when the memory is not to be had; then nothing
+  /// has changed. Compares no names.
+  bool renumber(std::span<std::uint32_t const> moved_to, std::size_t count) noexcept {
+    auto nodes = shared_array<node>::allocate(count);
+    auto order = by_name_ ? shared_array<std::uint32_t>::allocate(count) : by_name_;
+    if (!nodes || (by_name_ && !order)) return false;
+    for (std::size_t i = 0, filled = 0; i < size(); ++i) {
+      std::uint32_t const to = moved_to[in_order(i)];
+      if (to == no_node) continue;
+      nodes[to] = nodes_[in_order(i)];
+      if (order) order[filled++] = to;
+    }
+    if (!zones_.renumber(moved_to, std::span<node const>{nodes.data(), count})) return false;
+    nodes_ = std::move(nodes);
+    by_name_ = std::move(order);
+    return true;
   }
 
-  /// Gives a node another weight. The same.
+  /// For each node the index of its name in `other`, or `no_node`. Null when out of memory.
+  /// O(nodes of both).
+  shared_array<std::uint32_t> indices_in(node_table const& other) const noexcept {
+    auto found = shared_array<std::uint32_t>::allocate(size());
+    for (std::size_t i = 0, at = 0; found && i < size(); ++i) {
+      Name const name = nodes_[in_order(i)].name;
+      while (at < other.size() && other.nodes_[other.in_order(at)].name < name) ++at;
+      bool const is_there = at < other.size() && other.nodes_[other.in_order(at)].name == name;
+      found[in_order(i)] = is_there ? other.in_order(at++) : no_node;
+    }
+    return found;
+  }
+
+  /// Gives a node another weight. Fails as `renumber` does.
   bool reweight(std::uint32_t index, double weight) noexcept {
     auto nodes = nodes_.clone();
     if (!nodes) return false;

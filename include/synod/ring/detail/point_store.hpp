@@ -189,6 +189,8 @@ class stored_points {
   std::uint32_t position() const noexcept { return at_; }
   std::uint64_t point() const noexcept { return store_->points()[at_]; }
   std::uint32_t slot() const noexcept { return store_->slots()[at_]; }
+  ring_point operator*() const noexcept { return {point(), slot()}; }
+  void operator++() noexcept { advance(); }
   void advance() noexcept {
     if (++at_ == last_) enter(segment_ + 1);
   }

@@ -29,7 +29,7 @@ class remade_placement : public placement_base<Placement, Hash, Name> {
 
   /// This placement without one node. Errors: no such node (`unknown`); the last one (`empty`).
   result<Placement> without(Name name) const noexcept {
-    return make_without(self(), name, remake());
+    return placement_options::without<Name>(self(), std::span{&name, 1}, false);
   }
 
   /// This placement with another weight for one node. Errors: no such node (`unknown`), and as of

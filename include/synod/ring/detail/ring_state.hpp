@@ -169,6 +169,7 @@ struct ring_state {
     if (!whole.build(static_cast<std::uint32_t>(used), static_cast<std::uint32_t>(capacity)) ||
         !made->table_.remove_from(whole, removed))
       return ring_out_of_memory;
+    made->index_zones();
     return made;
   }
 };

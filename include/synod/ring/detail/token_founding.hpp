@@ -38,17 +38,14 @@ constexpr std::uint64_t founding_length(std::uint32_t number, std::uint32_t coun
   return static_cast<std::uint64_t>(above / (whole * (2 * cut - 100) - part * cut));
 }
 
-/// Tokens as they are founded: where their nodes' hashed points would be, they stand in that order.
-struct founding_token {
-  std::uint64_t point;
-  std::uint32_t node;
-  std::uint32_t number;  // of its node's
-
-  friend constexpr bool operator<(founding_token const& a, founding_token const& b) noexcept {
-    if (a.point != b.point) return a.point < b.point;
-    return a.node != b.node ? a.node < b.node : a.number < b.number;
+/// Writes the arcs of a founding node: its `quota` tokens own `part` but for a hash or two an arc.
+inline void found_arcs(std::uint32_t quota, ring_share::count part, ring_point* arcs) noexcept {
+  ring_share::count sum = 0;
+  for (std::uint32_t v = 0; v < quota; ++v) sum += arcs[v].point = founding_length(v, quota);
+  for (std::uint32_t v = 0; v < quota; ++v) {
+    arcs[v].point = static_cast<std::uint64_t>(part * arcs[v].point / sum);
   }
-};
+}
 
 }  // namespace synod::inline SYNOD_ABI::detail
 

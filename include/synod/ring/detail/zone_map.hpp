@@ -9,6 +9,7 @@
 #include <cstdint>
 #include <span>
 #include <string_view>
+#include <utility>
 
 #include "synod/base/abi.hpp"
 #include "synod/ring/detail/shared_array.hpp"
@@ -25,8 +26,7 @@ class zone_map {
   bool build(std::span<basic_ring_node<Name> const> nodes) noexcept {
     count_ = static_cast<std::uint32_t>(nodes.size());
     zone_of_ = {};
-    auto const unnamed = [](auto const& node) { return node.zone.empty(); };
-    if (std::all_of(nodes.begin(), nodes.end(), unnamed)) return true;
+    if (are_unnamed(nodes)) return true;
 
     auto order = shared_array<std::uint32_t>::allocate(nodes.size());
     zone_of_ = shared_array<std::uint32_t>::allocate(nodes.size());
@@ -44,6 +44,28 @@ class zone_map {
     return true;
   }
 
+  /// Becomes the map of `nodes`, which are the present ones as of `node_table::renumber`. When out
+  /// of memory it returns false and stays as it was.
+  template <class Name>
+  bool renumber(std::span<std::uint32_t const> moved_to,
+                std::span<basic_ring_node<Name> const> nodes) noexcept {
+    if (trivial() || are_unnamed(nodes)) return build(nodes);
+    auto numbers = shared_array<std::uint32_t>::allocate(count_);
+    auto zone_of = shared_array<std::uint32_t>::allocate(nodes.size());
+    if (!numbers || !zone_of) return false;
+    for (std::size_t z = 0; z < count_; ++z) numbers[z] = no_node;
+    for (std::size_t i = 0; i < moved_to.size(); ++i) {
+      if (moved_to[i] != no_node) numbers[zone_of[moved_to[i]] = zone_of_[i]] = 0;
+    }
+    count_ = 0;
+    for (std::size_t z = 0; z < numbers.size(); ++z) {
+      if (numbers[z] != no_node) numbers[z] = count_++;
+    }
+    for (std::size_t i = 0; i < nodes.size(); ++i) zone_of[i] = numbers[zone_of[i]];
+    zone_of_ = std::move(zone_of);
+    return true;
+  }
+
   /// How many zones there are, at most as many as nodes.
   std::uint32_t count() const noexcept { return count_; }
   /// No two nodes share one.
@@ -55,6 +77,10 @@ class zone_map {
   std::uint32_t const* data() const noexcept { return zone_of_.data(); }
 
  private:
+  static bool are_unnamed(auto nodes) noexcept {
+    return std::all_of(nodes.begin(), nodes.end(), [](auto const& at) { return at.zone.empty(); });
+  }
+
   shared_array<std::uint32_t> zone_of_;
   std::uint32_t count_ = 0;
 };
