@@ -332,7 +332,7 @@ TEST_CASE("zones_first stops looking for zones once it has them all") {
   std::uint32_t const zone_by_node[] = {0, 0, 1, 1};
   std::size_t steps = 0;
   synod::detail::replica_source<step_counting_cursor> const from{
-      .start = {&steps}, .owner = 0, .zones = 2, .zone_of = zone_by_node, .relaxes = true};
+      .start = {&steps}, .zones = 2, .relaxes = true, .zone_of = zone_by_node};
   std::vector<std::uint32_t> picked(3);
   synod::detail::fill_replicas(from, picked);
   CHECK(picked == std::vector<std::uint32_t>{0, 2, 1});

@@ -393,9 +393,9 @@ class placement_base {
   }
   constexpr auto replicas_of(std::uint64_t hash, std::size_t count,
                              spread how = spread::nodes) const& noexcept {
-    replica_count const there = available(count, how);
     return replica_walk<decltype(self().candidates_of(hash)), Name>{
-        [&] { return source(hash, there.found, how); }, self().nodes().data(), there};
+        [&] { return self().owner_index_of(hash); }, [&] { return source(hash, how); },
+        self().nodes().data(), available(count, how)};
   }
   std::span<Name const> replicas(auto const&, std::size_t,
                                  spread = {}) const&& SYNOD_STORE_THE_RING;
@@ -420,29 +420,14 @@ class placement_base {
   }
   constexpr replica_count replicas_of(std::uint64_t hash, std::span<Name> out,
                                       spread how = spread::nodes) const& noexcept {
-    replica_count const count = available(out.size(), how);
-    node const* const nodes = self().nodes().data();
-    auto const put = [&](std::size_t i, std::uint32_t index) { out[i] = nodes[index].name; };
-    if (count.found <= few_replicas) {
-      std::uint32_t indices[few_replicas];
-      replicas_of(hash, std::span{indices, count.found}, how);
-      for (std::size_t i = 0; i < count.found; ++i) put(i, indices[i]);
-    } else if (!put_many_replicas(source(hash, count.found, how), size(), count.found, put)) {
-      std::size_t filled = 0;
-      for (Name const name : replicas_of(hash, count.found, how)) out[filled++] = name;
-    }
-    return count;
+    return put_replicas(hash, out.size(), how, [out, this](std::size_t i, std::uint32_t index) {
+      out[i] = self().nodes()[index].name;
+    });
   }
   constexpr replica_count replicas_of(std::uint64_t hash, std::span<std::uint32_t> out,
                                       spread how = spread::nodes) const noexcept {
-    replica_count const count = available(out.size(), how);
-    if (count.found == 1) out[0] = self().owner_index_of(hash);
-    if (count.found <= 1) return count;
-    auto const from = source(hash, count.found, how);
-    auto const put = [&](std::size_t i, std::uint32_t index) { out[i] = index; };
-    if (count.found <= few_replicas || !put_many_replicas(from, size(), count.found, put))
-      fill_replicas(from, out.first(count.found));
-    return count;
+    return put_replicas(hash, out.size(), how,
+                        [out](std::size_t i, std::uint32_t index) { out[i] = index; });
   }
 
   replica_count replicas(auto const&, std::span<std::string_view>,
@@ -457,18 +442,33 @@ class placement_base {
  private:
   constexpr Placement const& self() const noexcept { return static_cast<Placement const&>(*this); }
 
-  constexpr auto source(std::uint64_t hash, std::size_t count, spread how) const noexcept {
-    using made = replica_source<decltype(self().candidates_of(hash))>;
-    if (count <= 1) return made{.owner = self().owner_index_of(hash)};
-    return whole_source<made>(hash, how);
+  constexpr replica_count put_replicas(std::uint64_t hash, std::size_t asked, spread how,
+                                       auto put) const noexcept {
+    replica_count const count = available(asked, how);
+    if (count.found == 1) {
+      put(0, self().owner_index_of(hash));
+    } else if (count.found > 1) {
+      put_several(hash, count.found, how, put);
+    }
+    return count;
   }
-  template <class Source>
-  constexpr Source whole_source(std::uint64_t hash, spread how) const noexcept {
-    Source made{self().candidates_of(hash), no_node, static_cast<std::uint32_t>(self().zone_count()),
-                how == spread::nodes ? nullptr : self().zone_numbers(),
-                placement_options::rare(self(), hash), how == spread::zones_first};
-    made.owner = made.start.node();
-    return made;
+  constexpr void put_several(std::uint64_t hash, std::size_t count, spread how,
+                             auto put) const noexcept {
+    auto const from = source(hash, how);
+    if (count > few_replicas) return for_many_replicas(from, count, put);
+    std::uint32_t indices[few_replicas];
+    fill_replicas(from, {indices, count});
+    for (std::size_t i = 0; i < count; ++i) put(i, indices[i]);
+  }
+
+  constexpr auto source(std::uint64_t hash, spread how) const noexcept {
+    return replica_source<decltype(self().candidates_of(hash))>{
+        .start = self().candidates_of(hash),
+        .nodes = static_cast<std::uint32_t>(size()),
+        .zones = static_cast<std::uint32_t>(self().zone_count()),
+        .relaxes = how == spread::zones_first,
+        .zone_of = how == spread::nodes ? nullptr : self().zone_numbers(),
+        .rare = placement_options::rare(self(), hash)};
   }
   constexpr replica_count available(std::size_t asked, spread how) const noexcept {
     std::size_t const there = how == spread::zones ? self().zone_count() : size();

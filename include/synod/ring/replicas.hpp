@@ -12,6 +12,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <span>
+#include <utility>
 
 #include "synod/base/abi.hpp"
 #include "synod/base/compiler.hpp"
@@ -74,33 +75,36 @@ namespace detail {
 /// What a replica set is picked from.
 template <candidate_cursor Cursor>
 struct replica_source {
-  Cursor start{};  // not needed for a set of one
-  std::uint32_t owner = no_node;
+  Cursor start{};
+  std::uint32_t nodes = 0;
   std::uint32_t zones = 0;
+  bool relaxes = false;  // `spread::zones_first`
   std::uint32_t const* zone_of = nullptr;  // null if no two nodes share a zone, or it is irrelevant
   rare_view rare{};
-  bool relaxes = false;  // `spread::zones_first`
 };
+
+/// Such a cursor ranks the nodes, so none comes twice, and walking it again is expensive.
+template <class Cursor>
+concept ranking_cursor =
+    requires(Cursor const& at, bool (*accepts)(std::uint32_t)) { at.first_accepted(accepts); };
 
 /// Picks from candidates. Who was picked already, its user knows (`was_given`).
 template <candidate_cursor Cursor>
 class replica_picker {
-  // Such a cursor ranks the nodes, so none comes twice; stepping back over it is expensive.
-  static constexpr bool is_ranking =
-      requires(Cursor const& at, bool (*accepts)(std::uint32_t)) { at.first_accepted(accepts); };
+  static constexpr bool is_ranking = ranking_cursor<Cursor>;
 
  public:
-  constexpr replica_picker() = default;
   constexpr explicit replica_picker(replica_source<Cursor> const& from) noexcept
-      : from_(from), at_(from.start), node_(from.owner) {}
+      : from_(from), at_(from.start), node_(from.start.node()), zones_left_(from.zones) {}
 
+  constexpr replica_source<Cursor> const& source() const noexcept { return from_; }
   constexpr std::uint32_t node() const noexcept { return node_; }
 
   /// On to the next candidate that stands apart from all given; false: there is none. With
   /// `may_skip` it may find one without walking there, which `gave` then does not know.
   template <class WasGiven>
   constexpr bool next(WasGiven was_given, bool may_skip = true) noexcept {
-    bool const has_all_zones = from_.relaxes && is_by_zone() && --from_.zones == 0;
+    bool const has_all_zones = from_.relaxes && is_by_zone() && --zones_left_ == 0;
     for (std::size_t failed = 0;; ++failed) {
       at_.advance();
       ++passed_;
@@ -161,12 +165,94 @@ class replica_picker {
     return node_ != no_node;
   }
 
-  replica_source<Cursor> from_;  // its `zones` count down, and include that of the current node
+  replica_source<Cursor> from_;
   Cursor at_{};
   std::size_t passed_ = 0;  // candidates before `at_`, in this turn
   std::uint32_t node_ = no_node;
-  bool second_ = false;  // the turn in which zones no longer matter
+  std::uint32_t zones_left_ = 0;  // including that of the current node
+  bool second_ = false;           // the turn in which zones no longer matter
 };
+
+/// A `T` that only sets of several replicas need. Otherwise it is neither written nor copied.
+template <class T>
+union if_several {
+  constexpr if_several() noexcept : none() {}
+  constexpr if_several(std::in_place_t, auto make) noexcept : value(make()) {}
+  static constexpr if_several of(std::size_t count, auto make) noexcept {
+    return count > 1 ? if_several{std::in_place, make} : if_several{};
+  }
+
+  char none;
+  T value;
+};
+
+/// So many replicas are kept in a list; more are marked in a bitmap.
+inline constexpr std::uint32_t few_replicas = 16;
+
+/// `was_given` for a list. It has no early exit, which would be mispredicted.
+struct given_list {
+  std::span<std::uint32_t const> nodes;
+
+  constexpr bool operator()(auto const& picker, std::uint32_t node) const noexcept {
+    bool is_given = false;
+    for (std::uint32_t const each : nodes) is_given |= picker.clash(each, node);
+    return is_given;
+  }
+};
+
+/// Fills all of `out`, which is not empty, with indices. O(candidates passed x replicas).
+template <candidate_cursor Cursor>
+constexpr void fill_replicas(replica_source<Cursor> const& from,
+                             std::span<std::uint32_t> out) noexcept {
+  replica_picker<Cursor> picker{from};
+  std::size_t filled = 0;
+  do out[filled++] = picker.node();
+  while (filled < out.size() && picker.next(given_list{out.first(filled)}));
+}
+
+/// Takes replica i of a large set. Virtual, so that the search is compiled once for each cursor.
+class replica_sink {
+ public:
+  constexpr virtual void put(std::size_t i, std::uint32_t node) noexcept = 0;
+
+ protected:
+  ~replica_sink() = default;
+};
+
+/// Finds `count` replicas, at least one, with a bitmap of 16 KiB on the stack. O(candidates
+/// passed), as long as each node and zone has a bit of its own.
+template <candidate_cursor Cursor>
+SYNOD_NOINLINE constexpr void put_many_replicas(replica_source<Cursor> const& from,
+                                                std::size_t count, replica_sink& out) noexcept {
+  constexpr std::size_t words = 2048;
+  std::size_t const bits = std::size_t{from.nodes} + (from.zone_of == nullptr ? 0 : from.zones);
+  bool const is_exact = bits <= 64 * words;
+  std::uint64_t given[words];  // by node, then by zone
+  for (std::size_t i = 0; i < words && 64 * i < bits; ++i) given[i] = 0;
+  auto const mark = [&](std::size_t bit) { given[bit / 64 % words] |= std::uint64_t{1} << bit % 64; };
+  auto const was_given = [&](replica_picker<Cursor> const& at, std::uint32_t node) {
+    std::size_t const bit = at.is_by_zone() ? from.nodes + from.zone_of[node] : node;
+    return (given[bit / 64 % words] >> bit % 64 & 1) != 0 && (is_exact || at.gave(node));
+  };
+  replica_picker<Cursor> picker{from};
+  std::size_t filled = 0;
+  do {
+    out.put(filled++, picker.node());
+    mark(picker.node());
+    if (picker.is_by_zone()) mark(from.nodes + from.zone_of[picker.node()]);
+  } while (filled < count && picker.next(was_given, is_exact));
+}
+/// The same for a function `put(i, node)`.
+template <candidate_cursor Cursor, class Put>
+constexpr void for_many_replicas(replica_source<Cursor> const& from, std::size_t count,
+                                 Put put) noexcept {
+  struct sink final : replica_sink {
+    constexpr explicit sink(Put given) noexcept : function(given) {}
+    constexpr void put(std::size_t i, std::uint32_t node) noexcept override { function(i, node); }
+    Put function;
+  } out{put};
+  put_many_replicas(from, count, out);
+}
 
 }  // namespace detail
 
@@ -175,7 +261,7 @@ class replica_picker {
 ///
 /// A forward range of names. It, its iterators and the names are good while the placement it came
 /// from is there, or any copy of that. No allocation. Up to 16 nodes a step costs O(1) for each
-/// candidate it passes; beyond, a walk looks back over its way instead of remembering it, so
+/// candidate it passes; beyond, a walk starts over for every 16 nodes instead of remembering them, so
 /// whoever lists many nodes does it cheaper by the calls that fill a span.
 template <candidate_cursor Cursor, class Name>
 class replica_walk {
@@ -193,20 +279,17 @@ class replica_walk {
 
     constexpr Name operator*() const noexcept { return nodes_[index()].name; }
     /// The node's index in its placement, instead of its name.
-    constexpr std::uint32_t index() const noexcept { return picker_.node(); }
+    constexpr std::uint32_t index() const noexcept { return index_; }
 
     constexpr iterator& operator++() noexcept {
-      if (given_ < remembered) seen_[given_] = index();
-      ++given_;
-      if (given_ == found_) return *this;
-      auto const was_given = [this](auto const& picker, std::uint32_t node) {
-        std::uint32_t const kept = std::min(given_, remembered);
-        for (std::uint32_t i = 0; i < kept; ++i) {
-          if (picker.clash(seen_[i], node)) return true;
-        }
-        return given_ > remembered && picker.gave(node);
-      };
-      if (!picker_.next(was_given, given_ < remembered)) given_ = found_;
+      if (++given_ == found_) return *this;
+      if (given_ <= remembered) seen_[given_ - 1] = index_;
+      if (given_ >= remembered) {
+        find_beyond();
+      } else {
+        if (!picker_.value.next(detail::given_list{{seen_, given_}})) given_ = found_;
+        index_ = picker_.value.node();
+      }
       return *this;
     }
     constexpr iterator operator++(int) noexcept {
@@ -225,26 +308,51 @@ class replica_walk {
 
    private:
     friend replica_walk;
+    using picker = detail::replica_picker<Cursor>;
 
-    static constexpr std::uint32_t remembered = 16;
+    static constexpr std::uint32_t remembered = detail::few_replicas;
+
+    SYNOD_NOINLINE constexpr void find_beyond() noexcept {
+      if constexpr (detail::ranking_cursor<Cursor>) {
+        auto const was_given = [this](picker const& at, std::uint32_t node) {
+          return detail::given_list{seen_}(at, node) || at.gave(node);
+        };
+        if (!picker_.value.next(was_given, false)) given_ = found_;
+        index_ = picker_.value.node();
+      } else {
+        if (given_ % remembered == 0) {  // from here on, `seen_` has the next nodes
+          detail::for_many_replicas(
+              picker_.value.source(), std::min(found_, given_ + remembered),
+              [this](std::size_t i, std::uint32_t node) { seen_[i % remembered] = node; });
+        }
+        index_ = seen_[given_ % remembered];
+      }
+    }
 
     constexpr explicit iterator(replica_walk const& walk) noexcept
-        : picker_(walk.from_),
+        : picker_(detail::if_several<picker>::of(walk.size(),
+ [&] { return picker{walk.from_.value}; })),
           nodes_(walk.nodes_),
-          found_(static_cast<std::uint32_t>(walk.size())) {}
+          found_(static_cast<std::uint32_t>(walk.size())),
+          index_(walk.owner_) {}
 
-    detail::replica_picker<Cursor> picker_;
+    detail::if_several<picker> picker_;
     basic_ring_node<Name> const* nodes_ = nullptr;
     std::uint32_t found_ = 0;  // nodes there will be
     std::uint32_t given_ = 0;  // nodes before this one
+    std::uint32_t index_ = no_node;
     std::uint32_t seen_[remembered] = {};
   };
 
   constexpr replica_walk() = default;
-  /// The walk over `count.found` nodes of what `source()` returns. Users ask a placement.
-  constexpr replica_walk(auto source, basic_ring_node<Name> const* nodes,
+  /// The walk over `count.found` nodes. It calls `source()` for several, and otherwise `owner()`.
+  /// Users ask a placement.
+  constexpr replica_walk(auto owner, auto source, basic_ring_node<Name> const* nodes,
                          replica_count count) noexcept
-      : from_(source()), nodes_(nodes), count_(count) {}
+      : from_(decltype(from_)::of(count.found, source)),
+        owner_(count.found > 1 ? from_.value.start.node() : owner()),
+        nodes_(nodes),
+        count_(count) {}
 
   constexpr iterator begin() const noexcept { return iterator{*this}; }
   static constexpr iterator end() noexcept { return {}; }
@@ -255,59 +363,12 @@ class replica_walk {
   constexpr std::size_t shortfall() const noexcept { return count_.shortfall; }
 
  private:
-  detail::replica_source<Cursor> from_;
+  detail::if_several<detail::replica_source<Cursor>> from_;
+  std::uint32_t owner_ = no_node;
   basic_ring_node<Name> const* nodes_ = nullptr;
   replica_count count_;
 };
 
-namespace detail {
-
-/// Fills all of `out`, which is not empty, with indices. O(candidates passed x replicas).
-template <candidate_cursor Cursor>
-constexpr void fill_replicas(replica_source<Cursor> const& from,
-                             std::span<std::uint32_t> out) noexcept {
-  replica_picker<Cursor> picker{from};
-  std::size_t filled = 0;
-  auto const was_given = [&](auto const& at, std::uint32_t node) {
-    for (std::size_t i = 0; i < filled; ++i) {
-      if (at.clash(out[i], node)) return true;
-    }
-    return false;
-  };
-  do out[filled++] = picker.node();
-  while (filled < out.size() && picker.next(was_given));
-}
-
-/// Larger sets are marked in a bitmap.
-inline constexpr std::size_t few_replicas = 16;
-
-/// Calls `put(i, node)` for `count` replicas, at least one, in O(candidates passed). Returns false
-/// instead if the nodes and zones do not fit into a bitmap of 16 KiB on the stack.
-template <candidate_cursor Cursor>
-SYNOD_NOINLINE constexpr bool put_many_replicas(replica_source<Cursor> const& from,
-                                                std::size_t nodes, std::size_t count,
-                                                auto put) noexcept {
-  constexpr std::size_t words = 2048;
-  std::size_t const bits = nodes + (from.zone_of == nullptr ? 0 : from.zones);
-  if (bits > 64 * words) return false;
-  std::uint64_t given[words];  // by node, then by zone
-  for (std::size_t i = 0; 64 * i < bits; ++i) given[i] = 0;
-  auto const mark = [&](std::size_t bit) { given[bit / 64] |= std::uint64_t{1} << bit % 64; };
-  auto const was_given = [&](auto const& at, std::uint32_t node) {
-    std::size_t const bit = at.is_by_zone() ? nodes + from.zone_of[node] : node;
-    return (given[bit / 64] >> bit % 64 & 1) != 0;
-  };
-  replica_picker<Cursor> picker{from};
-  std::size_t filled = 0;
-  do {
-    put(filled++, picker.node());
-    mark(picker.node());
-    if (picker.is_by_zone()) mark(nodes + from.zone_of[picker.node()]);
-  } while (filled < count && picker.next(was_given));
-  return true;
-}
-
-}  // namespace detail
 }  // namespace synod::inline SYNOD_ABI
 
 #include "synod/base/detail/restore_macros.inc"
