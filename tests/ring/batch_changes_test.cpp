@@ -57,7 +57,8 @@ void check_removal_of(Placement const& all, std::list<std::string> const& gone, 
     if (!stepwise) break;
   }
   Placement unshared = all;
-  for (auto const& got : {all.without(gone, empty...), std::move(unshared).without(gone, empty...)}) {
+  for (auto const& got :
+       {all.without(gone, empty...), std::move(unshared).without(gone, empty...)}) {
     REQUIRE(got.has_value() == stepwise.has_value());
     if (got) {
       CHECK((save_ring(*got) == save_ring(*stepwise)));
@@ -122,7 +123,8 @@ TEST_CASE("a token ring keeps its tokens through lists of changes with many weig
 }
 
 TEST_CASE("a typed ring changes alike as an rvalue, and stays as it was after an error") {
-  using typed = synod::typed_ring<synod::ring_node, [](synod::ring_node const& one) { return one; }>;
+  using typed =
+      synod::typed_ring<synod::ring_node, [](synod::ring_node const& one) { return one; }>;
   auto const nodes = batch_nodes(40);
   auto const first = typed::make(nodes).value();
   auto ring = typed::make(nodes).value();

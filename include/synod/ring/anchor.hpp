@@ -166,7 +166,8 @@ class basic_anchor : public detail::placement_base<basic_anchor<Hash, Name>, Has
     auto bucket_of = index_list::allocate(this->size());
     auto buckets = index_list::allocate(gone.size());
     if (!bucket_of || !buckets) return false;
-    for_each_bucket([&](ring_point each) { bucket_of[each.node] = static_cast<std::uint32_t>(each.point); });
+    for_each_bucket(
+        [&](ring_point each) { bucket_of[each.node] = static_cast<std::uint32_t>(each.point); });
     for (std::size_t i = 0; i < gone.size(); ++i) buckets[i] = bucket_of[gone[i]];
     return rest.remove_from(table_, {buckets.data(), buckets.size()});
   }

@@ -78,7 +78,7 @@ struct replica_source {
   Cursor start{};
   std::uint32_t nodes = 0;
   std::uint32_t zones = 0;
-  bool relaxes = false;  // `spread::zones_first`
+  bool relaxes = false;                    // `spread::zones_first`
   std::uint32_t const* zone_of = nullptr;  // null if no two nodes share a zone, or it is irrelevant
   rare_view rare{};
 };
@@ -136,7 +136,8 @@ class replica_picker {
       return from_.zone_of[i] == from_.zone_of[node];
     };
     if constexpr (is_ranking) {
-      return from_.zone_of != nullptr && (from_.start.first_accepted(is_in_zone) == node) == second_;
+      return from_.zone_of != nullptr &&
+             (from_.start.first_accepted(is_in_zone) == node) == second_;
     } else {
       Cursor way = from_.start;
       if (second_) {  // in the first turn a zone's first candidate was given
@@ -229,7 +230,9 @@ SYNOD_NOINLINE constexpr void put_many_replicas(replica_source<Cursor> const& fr
   bool const is_exact = bits <= 64 * words;
   std::uint64_t given[words];  // by node, then by zone
   for (std::size_t i = 0; i < words && 64 * i < bits; ++i) given[i] = 0;
-  auto const mark = [&](std::size_t bit) { given[bit / 64 % words] |= std::uint64_t{1} << bit % 64; };
+  auto const mark = [&](std::size_t bit) {
+    given[bit / 64 % words] |= std::uint64_t{1} << bit % 64;
+  };
   auto const was_given = [&](replica_picker<Cursor> const& at, std::uint32_t node) {
     std::size_t const bit = at.is_by_zone() ? from.nodes + from.zone_of[node] : node;
     return (given[bit / 64 % words] >> bit % 64 & 1) != 0 && (is_exact || at.gave(node));
@@ -261,8 +264,8 @@ constexpr void for_many_replicas(replica_source<Cursor> const& from, std::size_t
 ///
 /// A forward range of names. It, its iterators and the names are good while the placement it came
 /// from is there, or any copy of that. No allocation. Up to 16 nodes a step costs O(1) for each
-/// candidate it passes; beyond, a walk starts over for every 16 nodes instead of remembering them, so
-/// whoever lists many nodes does it cheaper by the calls that fill a span.
+/// candidate it passes; beyond, a walk starts over for every 16 nodes instead of remembering them,
+/// so whoever lists many nodes does it cheaper by the calls that fill a span.
 template <candidate_cursor Cursor, class Name>
 class replica_walk {
  public:
@@ -331,7 +334,7 @@ class replica_walk {
 
     constexpr explicit iterator(replica_walk const& walk) noexcept
         : picker_(detail::if_several<picker>::of(walk.size(),
- [&] { return picker{walk.from_.value}; })),
+                                                 [&] { return picker{walk.from_.value}; })),
           nodes_(walk.nodes_),
           found_(static_cast<std::uint32_t>(walk.size())),
           index_(walk.owner_) {}

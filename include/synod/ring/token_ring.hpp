@@ -239,7 +239,8 @@ class basic_token_ring : public detail::placement_base<basic_token_ring<Hash, Na
           std::uint32_t const i = index_of(each.name);
           return i == no_node || nodes()[i].weight != each.weight;
         });
-    return std::move(made).follow(*this, {{gone.data(), gone.size()}, {moved_to.data(), this->size()}},
+    return std::move(made).follow(*this,
+                                  {{gone.data(), gone.size()}, {moved_to.data(), this->size()}},
                                   {differing.data(), end}, quotas);
   }
 
@@ -365,7 +366,8 @@ class basic_token_ring : public detail::placement_base<basic_token_ring<Hash, Na
     for (node const& each : listed)
       is_done = is_done && tokens.change_quota(of_new[index_of(each.name)]);
     auto const for_each_token = [&](auto visit) {
-      tokens.in_order([&](ring_point token) { visit(ring_point{token.point, to_new[token.node]}); });
+      tokens.in_order(
+          [&](ring_point token) { visit(ring_point{token.point, to_new[token.node]}); });
     };
     if (!is_done || !finish(tokens.size(), for_each_token)) return detail::ring_out_of_memory;
     return std::move(*this);

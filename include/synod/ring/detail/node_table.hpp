@@ -131,9 +131,15 @@ class node_table {
     auto found = shared_array<std::uint32_t>::allocate(size());
     for (std::size_t i = 0, at = 0; found && i < size(); ++i) {
       Name const name = nodes_[in_order(i)].name;
-      while (at < other.size() && other.nodes_[other.in_order(at)].name < name) ++at;
-      bool const is_there = at < other.size() && other.nodes_[other.in_order(at)].name == name;
-      found[in_order(i)] = is_there ? other.in_order(at++) : no_node;
+      found[in_order(i)] = no_node;
+      for (; at < other.size(); ++at) {
+        Name const theirs = other.nodes_[other.in_order(at)].name;
+        if (theirs == name) {
+          found[in_order(i)] = other.in_order(at++);
+          break;
+        }
+        if (name < theirs) break;
+      }
     }
     return found;
   }

@@ -36,7 +36,8 @@ struct placement_options {
   static constexpr result<P> without(From&& from, auto const& names, bool may_empty) noexcept {
     auto scratch = removal_scratch(from);
     if (scratch.data() == nullptr) return ring_out_of_memory;
-    auto const check = [&]([[maybe_unused]] std::uint32_t index, [[maybe_unused]] std::size_t left) {
+    auto const check = [&]([[maybe_unused]] std::uint32_t index,
+                           [[maybe_unused]] std::size_t left) {
       if constexpr (requires { from.check_removal(index, left); }) {
         return from.check_removal(index, left);
       } else {

@@ -10,6 +10,7 @@
 #include <cstdint>
 
 #include "synod/base/abi.hpp"
+#include "synod/base/compiler.hpp"
 #include "synod/base/mutant.hpp"
 #include "synod/ring/detail/shared_array.hpp"
 #include "synod/ring/detail/token_shares.hpp"
@@ -35,10 +36,12 @@ class token_allocation {
     std::uint32_t entry;
 
     bool operator<(arc const& other) const noexcept {
-      return spare != other.spare ? spare < other.spare : end > other.end;
+      return (wide{spare} << 64 | ~end) < (wide{other.spare} << 64 | ~other.end);
     }
   };
-  struct ring_links {
+  struct linked_token {
+    std::uint64_t point;
+    std::uint32_t node;
     std::uint32_t previous;
     std::uint32_t next;
   };
@@ -52,17 +55,16 @@ class token_allocation {
  public:
   /// `room` tokens at most, the quotas of `nodes` nodes 0; false when the memory is not to be had.
   bool allocate(std::size_t room, std::uint32_t nodes) noexcept {
-    tokens_ = shared_array<ring_point>::allocate(room);
-    links_ = shared_array<ring_links>::allocate(room);
+    tokens_ = shared_array<linked_token>::allocate(room);
     entries_ = shared_array<list_entry>::allocate(room);
     heads_ = shared_array<std::uint32_t>::allocate(nodes);
     heaps_ = shared_array<std::uint32_t>::allocate(nodes);
     arcs_ = shared_array<arc>::allocate(room);
-    return tokens_ && links_ && entries_ && heads_ && heaps_ && arcs_ && shares_.allocate(nodes);
+    return tokens_ && entries_ && heads_ && heaps_ && arcs_ && shares_.allocate(nodes);
   }
 
   /// In order of their places, which differ. A token of a node that has joined.
-  void append(ring_point token) noexcept { tokens_[used_++] = token; }
+  void append(ring_point token) noexcept { tokens_[used_++] = {token.point, token.node, 0, 0}; }
   void load_quotas(std::uint32_t node, std::uint32_t now, std::uint32_t planned) noexcept {
     shares_.load_quotas(node, now, planned);
   }
@@ -71,7 +73,8 @@ class token_allocation {
   void index() noexcept {
     size_ = used_;
     for (std::uint32_t t = 0; t < size_; ++t) {
-      links_[t] = {(t == 0 ? size_ : t) - 1, t + 1 == size_ ? 0 : t + 1};
+      tokens_[t].previous = (t == 0 ? size_ : t) - 1;
+      tokens_[t].next = t + 1 == size_ ? 0 : t + 1;
       shares_[tokens_[t].node].owned += wide{spare_of(t)} + 1;
       ++shares_[tokens_[t].node].tokens;
     }
@@ -101,7 +104,8 @@ class token_allocation {
   template <class Visit>
   void in_order(Visit visit) const noexcept {
     std::uint32_t t = lowest_;
-    for (std::uint32_t i = 0; i < size_; ++i, t = links_[t].next) visit(tokens_[t]);
+    for (std::uint32_t i = 0; i < size_; ++i, t = tokens_[t].next)
+      visit(ring_point{tokens_[t].point, tokens_[t].node});
   }
 
  private:
@@ -125,11 +129,12 @@ class token_allocation {
         continue;
       }
       longest.spare -= taken;
-      insert_before(longest.token, {longest.end - longest.spare - 1, node});
-      replace_top(heap, shares_[from].tokens, longest);
+      SYNOD_PREFETCH(&tokens_[longest.token]);
+      sift_down(heap, shares_[from].tokens, 0, longest);
       shares_[node].owned += taken;
       shares_[from].owned -= taken;
       shares_.rank(from);
+      insert_before(longest.token, {longest.end - longest.spare - 1, node});
       needed -= taken;
       --most;
     }
@@ -157,7 +162,7 @@ class token_allocation {
       wide const length = wide{arcs[i].spare} + 1;
       if (length > excess || (part > 0 && shares_[node].tokens == 1)) continue;
       excess -= length;
-      std::uint32_t const next = tokens_[links_[token].next].node;
+      std::uint32_t const next = tokens_[tokens_[token].next].node;
       bool const falls = next != node && has_room(next, length, excess, lacking);
       std::uint32_t const to = SYNOD_MUTANT(tokens_fall_to_successors, falls, next != node)
                                    ? next
@@ -177,7 +182,7 @@ class token_allocation {
 
   // Modulo 2^64, which also holds for the only token.
   std::uint64_t spare_of(std::uint32_t token) const noexcept {
-    return tokens_[token].point - tokens_[links_[token].previous].point - 1;
+    return tokens_[token].point - tokens_[tokens_[token].previous].point - 1;
   }
 
   // Writes the arcs of a node behind the heaps.
@@ -196,16 +201,26 @@ class token_allocation {
   arc* heap_of(std::uint32_t node) noexcept {
     if (heaps_[node] == no_heap) {
       arc* const arcs = copy_arcs(node);
-      std::make_heap(arcs, arcs + shares_[node].tokens);
+      std::size_t const count = shares_[node].tokens;
+      for (std::size_t i = count / 2; i-- > 0;) sift_down(arcs, count, i, arcs[i]);
       heaps_[node] = heaps_end_;
       heaps_end_ += shares_[node].tokens;
     }
     return arcs_.data() + heaps_[node];
   }
-  static void replace_top(arc* heap, std::size_t count, arc const& shorter) noexcept {
-    std::pop_heap(heap, heap + count);
-    heap[count - 1] = shorter;
-    std::push_heap(heap, heap + count);
+  // Unlike the standard algorithms, it picks the child without a branch.
+  static void sift_down(arc* heap, std::size_t count, std::size_t at, arc moved) noexcept {
+    for (std::size_t child = (2 * at) + 1; child < count; child = (2 * at) + 1) {
+      if (4 * child + 6 < count) {
+        SYNOD_PREFETCH(heap + (4 * child) + 3);
+        SYNOD_PREFETCH(heap + (4 * child) + 6);
+      }
+      child += heap[child] < heap[std::min(child + 1, count - 1)] ? 1U : 0U;
+      if (!(moved < heap[child])) break;
+      heap[at] = heap[child];
+      at = child;
+    }
+    heap[at] = moved;
   }
   void forget_heaps() noexcept {
     std::fill(heaps_.data(), heaps_.data() + heaps_.size(), no_heap);
@@ -221,9 +236,10 @@ class token_allocation {
   void insert_before(std::uint32_t next, ring_point token) noexcept {
     std::uint32_t const t = used_;
     append(token);
-    links_[t] = {links_[next].previous, next};
-    links_[links_[t].previous].next = t;
-    links_[next].previous = t;
+    tokens_[t].previous = tokens_[next].previous;
+    tokens_[t].next = next;
+    tokens_[tokens_[t].previous].next = t;
+    tokens_[next].previous = t;
     if (token.point < tokens_[lowest_].point) lowest_ = t;
     list_with_owner(t, t);
     ++shares_[token.node].tokens;
@@ -240,7 +256,7 @@ class token_allocation {
 
   // Who is to have an arc that does not fall to its successor.
   std::uint32_t taker_of(std::uint32_t token, wide length, std::uint32_t node) const noexcept {
-    std::uint32_t const next = tokens_[links_[token].next].node;
+    std::uint32_t const next = tokens_[tokens_[token].next].node;
     if (std::uint32_t const other = shares_.taker(); other != no_node) {
       bool const prefers_next =
           next != node && (shares_[next].owned + length) * shares_[other].quota <=
@@ -248,7 +264,7 @@ class token_allocation {
       return prefers_next ? next : other;
     }
     std::uint32_t t = token;
-    do t = links_[t].next;
+    do t = tokens_[t].next;
     while (tokens_[t].node == node);
     return tokens_[t].node;
   }
@@ -258,31 +274,29 @@ class token_allocation {
   void relist(std::uint32_t node, arc const* arcs, std::uint32_t count) noexcept {
     for (std::uint32_t i = 0; i < count; ++i) {
       std::uint32_t const t = arcs[i].token;
-      std::uint32_t const owner = tokens_[t].node;
-      auto const [previous, next] = links_[t];
+      auto const [point, owner, previous, next] = tokens_[t];
       if (owner == node || owner != tokens_[next].node) {
         list_with_owner(t, arcs[i].entry);
         continue;
       }
-      links_[previous].next = next;
-      links_[next].previous = previous;
+      tokens_[previous].next = next;
+      tokens_[next].previous = previous;
       if (t == lowest_) lowest_ = next;
       if (shares_[owner].tokens-- == 2 * std::uint64_t{shares_[owner].quota}) shares_.rank(owner);
       --size_;
     }
   }
 
-  shared_array<ring_point> tokens_;  // never shared: this is its only owner
-  shared_array<ring_links> links_;   // by token
+  shared_array<linked_token> tokens_;
   shared_array<list_entry> entries_;
   shared_array<arc> arcs_;             // the heaps, and scratch space behind them
   shared_array<std::uint32_t> heads_;  // the first entry of each node
   shared_array<std::uint32_t> heaps_;  // where each node's begins, or `no_heap`
   token_shares shares_;
   std::uint32_t heaps_end_ = 0;
-  std::uint32_t size_ = 0;              // tokens on the ring
-  std::uint32_t used_ = 0;              // elements of tokens_, including dropped ones
-  std::uint32_t lowest_ = 0;            // the token with the lowest point
+  std::uint32_t size_ = 0;    // tokens on the ring
+  std::uint32_t used_ = 0;    // elements of tokens_, including dropped ones
+  std::uint32_t lowest_ = 0;  // the token with the lowest point
 };
 
 }  // namespace synod::inline SYNOD_ABI::detail
