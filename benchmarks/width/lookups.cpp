@@ -40,6 +40,13 @@ enum class call : std::uint8_t {
   copies,
 };
 
+/// How much of a placement is measured. Code that placements share is compiled for only a few.
+enum class depth : std::uint8_t {
+  owners,    // for layouts, which differ only in their points and the hash of keys
+  replicas,  // also replica sets
+  all,       // also what builds on both
+};
+
 struct request {
   call what{};
   std::span<std::string const> keys{};
@@ -53,8 +60,7 @@ class subject {
   virtual bool run(request const& asked) = 0;
 };
 
-/// Placements that differ only in how they are built share the code that `IsWhole` leaves out.
-template <class P, bool IsWhole>
+template <class P, depth Depth>
 class subject_of final : public subject {
  public:
   subject_of(fleet const& all, fleet const& fewer, std::size_t size, bool has_capacity)
@@ -68,13 +74,26 @@ class subject_of final : public subject {
 
   bool run(request const& asked) override {
     auto const [what, keys, rule] = asked;
-    auto const& names = synod::detail::untyped(ring_);
     if (what == call::index_of) {
       auto const& ids = all_.ids<P>();
       for (std::size_t i = 0; i < keys.size(); ++i) keep(ring_.index_of(ids[i % ids.size()]));
     } else if (what == call::owner) {
       for (auto const& key : keys) keep(ring_.owner(key));
-    } else if (what == call::owner_if) {
+    } else if (what == call::owners) {
+      synod::owners(ring_, keys, indices_);
+    } else if (what == call::owners_of) {
+      synod::owners_of(ring_, std::span{hashes_}.first(keys.size()), indices_);
+    } else if constexpr (Depth != depth::owners) {
+      run_replicas(asked);
+    }
+    return true;
+  }
+
+ private:
+  void run_replicas(request const& asked) {
+    auto const [what, keys, rule] = asked;
+    auto const& names = synod::detail::untyped(ring_);
+    if (what == call::owner_if) {
       for (auto const& key : keys) keep(ring_.owner_if(key, [](auto const&) { return true; }));
     } else if (what == call::lazy_replicas) {
       for (auto const& key : keys) {
@@ -86,19 +105,13 @@ class subject_of final : public subject {
     } else if (what == call::replica_indices) {
       for (auto const& key : keys)
         keep(ring_.replicas(key, std::span{indices_}.first(rule.count), rule.how));
-    } else if (what == call::owners) {
-      synod::owners(ring_, keys, indices_);
-    } else if (what == call::owners_of) {
-      synod::owners_of(ring_, std::span{hashes_}.first(keys.size()), indices_);
     } else if (what == call::replica_sets) {
       synod::replica_sets(ring_, keys, rule, indices_);
-    } else if constexpr (IsWhole) {
+    } else if constexpr (Depth == depth::all) {
       run_shared(asked);
     }
-    return true;
   }
 
- private:
   void run_shared(request const& asked) {
     auto const [what, keys, rule] = asked;
     if (what == call::group_by_owner) {
@@ -142,28 +155,29 @@ struct variant {
   std::string name;
   std::size_t (*size_for)(std::size_t, std::size_t);
   std::unique_ptr<subject> (*make)(fleet const&, fleet const&, std::size_t, bool);
-  bool is_whole;
-  bool has_points;
+  depth measured;
   bool takes_any_weights;
   bool has_capacity;
   /// How the cost of one lookup grows.
   growth lookup;
 };
 
-template <class P, bool IsWhole = false>
+template <class P, depth Depth = depth::replicas>
 variant variant_of(std::string name, bool has_capacity = false) {
   using names = synod::detail::untyped_t<P>;
-  return {std::move(name), width::size_for<P>,
-          [](fleet const& all, fleet const& fewer, std::size_t size,
-             bool capacity) -> std::unique_ptr<subject> {
-            return std::make_unique<subject_of<P, IsWhole>>(all, fewer, size, capacity);
-          },
-          IsWhole, IsWhole&& synod::interval_placement<names>,
-          synod::weighted_placement<names> && !std::same_as<P, width::static_ring> &&
-              !requires {typename names::options;
-}
-, has_capacity, std::same_as<P, synod::rendezvous> ? growth::linear : growth::constant
-};  // namespace
+  auto const make = [](fleet const& all, fleet const& fewer, std::size_t size,
+                       bool capacity) -> std::unique_ptr<subject> {
+    return std::make_unique<subject_of<P, Depth>>(all, fewer, size, capacity);
+  };
+  constexpr bool is_limited =
+      std::same_as<P, width::static_ring> || std::same_as<P, synod::envoy_ring>;
+  return {std::move(name),
+          width::size_for<P>,
+          make,
+          Depth,
+          synod::weighted_placement<names> && !is_limited,
+          has_capacity,
+          std::same_as<P, synod::rendezvous> ? growth::linear : growth::constant};
 }
 
 class rows {
@@ -176,14 +190,16 @@ class rows {
 
   void run() {
     use(shape::even_zones);
-    single();
+    owners();
+    if (what_.measured == depth::owners) return;
+    one_replica();
     three("3 replicas", spread::nodes);
     three("3 replicas by zone", spread::zones);
     three("4 replicas, zones first", spread::zones_first, 4);
     many("nodes", spread::nodes);
     many("zones first", spread::zones_first);
-    batches();
-    if (what_.has_points) intervals();
+    per_key("replica_sets", call::replica_sets, "3 replicas, indices", {3, spread::nodes});
+    if (what_.measured == depth::all) shared();
 
     use(shape::lone_node);
     lopsided("3 replicas by zone, a zone of one node", {3, spread::zones});
@@ -198,7 +214,7 @@ class rows {
   void use(shape form) {
     subject_.reset();
     all_ = width::fleet_of(size_, form);
-    fewer_ = width::fleet_of(what_.is_whole ? size_ - 1 - (size_ / 10) : 1, form);
+    fewer_ = width::fleet_of(what_.measured == depth::all ? size_ - 1 - (size_ / 10) : 1, form);
     subject_ = what_.make(all_, fewer_, size_, what_.has_capacity);
   }
 
@@ -213,9 +229,14 @@ class rows {
     measure({name, what_.lookup, sibling, limit}, what, keys, rule);
   }
 
-  void single() {
+  void owners() {
     measure({"index_of"}, call::index_of, keys_.size());
     per_key("owner", call::owner);
+    per_key("owners", call::owners, "owner");
+    per_key("owners_of", call::owners_of, "owner");
+  }
+
+  void one_replica() {
     per_key("owner_if", call::owner_if, "owner");
     per_key("1 replica, lazy", call::lazy_replicas, "owner");
     per_key("1 replica, names", call::replica_names, "owner");
@@ -245,18 +266,11 @@ class rows {
     measure({name + ", lazy", growth::linear, indices, 2, restarts}, call::lazy_replicas, 1, rule);
   }
 
-  void batches() {
-    per_key("owners", call::owners, "owner");
-    per_key("owners_of", call::owners_of, "owner");
-    per_key("replica_sets", call::replica_sets, "3 replicas, indices", {3, spread::nodes});
-    if (!what_.is_whole) return;
+  void shared() {
     per_key("group_by_owner", call::group_by_owner);
     per_key("movement_of_keys", call::movement, "owner", {1, spread::nodes}, 4);  // two lookups
     per_key("ring_reader, pin and owner", call::reader_owner, "owner");
     per_key("ring_holder, update and owner", call::holder_update);
-  }
-
-  void intervals() {
     measure({"points", growth::linear}, call::points, 1);
     measure({"point"}, call::point, keys_.size());
     measure({"plan", growth::linear}, call::plan, 1);
@@ -268,6 +282,9 @@ class rows {
     width::excuse walks;
     if (what_.has_capacity)
       walks = {"its replica order is a sequence of random draws, of which none can be skipped",
+               growth::linear};
+    if (what_.name == "jump")
+      walks = {"the first 16 candidates take up to 136 jumps before any can be skipped",
                growth::linear};
     std::string const indices = name + ", indices";
     std::size_t const keys = keys_.size() / 16;
@@ -292,15 +309,15 @@ int main(int count, char** words) {
   using namespace synod;
   width::suite suite{count, words};
   variant const variants[] = {
-      variant_of<hash_ring, true>("hash_ring"),
+      variant_of<hash_ring, depth::all>("hash_ring"),
       variant_of<numbered_hash_ring>("numbered_hash_ring"),
-      variant_of<width::typed_ring, true>("typed_ring"),
+      variant_of<width::typed_ring, depth::all>("typed_ring"),
       variant_of<width::static_ring>("static_ring"),
       variant_of<token_ring>("token_ring"),
       variant_of<thinned_ring>("thinned_ring"),
-      variant_of<ketama_ring<ketama::spymemcached>>("ketama_ring"),
-      variant_of<twemproxy_ring<>>("twemproxy_ring"),
-      variant_of<nginx_ring>("nginx_ring"),
+      variant_of<ketama_ring<ketama::spymemcached>, depth::owners>("ketama_ring"),
+      variant_of<twemproxy_ring<>, depth::owners>("twemproxy_ring"),
+      variant_of<nginx_ring, depth::owners>("nginx_ring"),
       variant_of<envoy_ring>("envoy_ring"),
       variant_of<maglev>("maglev"),
       variant_of<rendezvous>("rendezvous"),

@@ -143,7 +143,7 @@ class basic_anchor : public detail::placement_base<basic_anchor<Hash, Name>, Has
     if (!made.table_.build(static_cast<std::uint32_t>(nodes.size()), capacity)) {
       return detail::ring_out_of_memory;
     }
-    made.index_zones();
+    if (!made.index_zones()) return detail::ring_out_of_memory;
     return made;
   }
 
@@ -156,7 +156,7 @@ class basic_anchor : public detail::placement_base<basic_anchor<Hash, Name>, Has
     if (!made.nodes_.renumber(removal.moved_to, removal.remaining()) ||
         !remove_buckets(removal.gone, made.table_))
       return detail::ring_out_of_memory;
-    made.index_zones();
+    if (!made.index_zones()) return detail::ring_out_of_memory;
     return made;
   }
 
@@ -184,7 +184,7 @@ class basic_anchor : public detail::placement_base<basic_anchor<Hash, Name>, Has
     });
     if (!made.nodes_.renumber({moved_to.data(), this->size()}, this->size()))
       return detail::ring_out_of_memory;
-    made.index_zones();
+    if (!made.index_zones()) return detail::ring_out_of_memory;
     return made;
   }
 
@@ -220,11 +220,12 @@ class basic_anchor : public detail::placement_base<basic_anchor<Hash, Name>, Has
   }
 
   // With a capacity, the candidates are random draws, which no index can skip.
-  void index_zones() noexcept {
+  bool index_zones() noexcept {
     rare_ = {};
-    if (capacity() != 0 || nodes_.zones().trivial()) return;
-    rare_ = {nodes_.zones(), this->size(), [](std::uint32_t) { return 1U; },
-             [this](auto visit) { for_each_bucket(visit); }};
+    if (capacity() != 0 || nodes_.zones().trivial()) return true;
+    return rare_.build(
+        nodes_.zones(), this->size(), [](std::uint32_t) { return 1U; },
+        [this](auto visit) { for_each_bucket(visit); });
   }
 
   detail::node_table<Name> nodes_;

@@ -67,7 +67,7 @@ class bucket_placement
     bucket_placement made;
     auto const wrong = made.nodes_.build(nodes, detail::node_order::as_given);
     if (wrong.code != errc::ok) return wrong;
-    made.index_zones();
+    if (!made.index_zones()) return detail::ring_out_of_memory;
     return made;
   }
 
@@ -152,17 +152,18 @@ class bucket_placement
                                       std::size_t count) const noexcept {
     bucket_placement made = *this;
     if (!made.nodes_.renumber(buckets, count)) return detail::ring_out_of_memory;
-    made.index_zones();
+    if (!made.index_zones()) return detail::ring_out_of_memory;
     return made;
   }
 
-  void index_zones() noexcept {
+  bool index_zones() noexcept {
+    auto const for_each_bucket = [this](auto visit) {
+      for (std::uint32_t i = 0; i < this->size(); ++i) visit(ring_point{i, i});
+    };
     rare_ = {};
-    if (nodes_.zones().trivial()) return;
-    rare_ = {nodes_.zones(), this->size(), [](std::uint32_t) { return 1U; },
-             [this](auto visit) {
-               for (std::uint32_t i = 0; i < this->size(); ++i) visit(ring_point{i, i});
-             }};
+    return nodes_.zones().trivial() ||
+           rare_.build(
+               nodes_.zones(), this->size(), [](std::uint32_t) { return 1U; }, for_each_bucket);
   }
 
   detail::node_table<Name> nodes_;

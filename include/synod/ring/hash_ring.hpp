@@ -25,6 +25,7 @@
 #include "synod/ring/detail/node_list.hpp"
 #include "synod/ring/detail/node_table.hpp"
 #include "synod/ring/detail/point_layout.hpp"
+#include "synod/ring/detail/rare_points.hpp"
 #include "synod/ring/detail/shared_array.hpp"
 #include "synod/ring/detail/virtual_nodes.hpp"
 #include "synod/ring/interval.hpp"
@@ -89,13 +90,12 @@ class basic_hash_ring : public detail::placement_base<basic_hash_ring<Hash, Name
                                       ring_options const& options = {}) noexcept {
     basic_hash_ring made;
     made.options_ = options;
-    auto const wrong = made.nodes_.build(
+    detail::node_table<Name> table;
+    auto const wrong = table.build(
         nodes, SYNOD_MUTANT(Q02, detail::node_order::by_name, detail::node_order::as_given));
     if (wrong.code != errc::ok) return wrong;
     if (auto const many = made.too_many_points(nodes); many.code != errc::ok) return many;
-    auto shares = made.shares_of(made.nodes());
-    if (!shares || !made.lay_out(shares)) return detail::ring_out_of_memory;
-    made.take_shares(std::move(shares));
+    if (auto const no = made.become(std::move(table)); no.code != errc::ok) return no;
     return made;
   }
 
@@ -329,7 +329,10 @@ class basic_hash_ring : public detail::placement_base<basic_hash_ring<Hash, Name
   error become(detail::node_table<Name>&& nodes, detail::line_change change = {}) noexcept {
     change.nodes = nodes.size();
     auto shares = shares_of(nodes.nodes());
-    if (!shares) return detail::ring_out_of_memory;
+    auto const count_of = [&](std::uint32_t i) { return shares[i].points; };
+    detail::rare_points rare;
+    if (!shares || !rare.reserve(nodes.zones(), nodes.size(), count_of))
+      return detail::ring_out_of_memory;
     if (change.moved_to.empty()) {
       if (!lay_out(shares)) return detail::ring_out_of_memory;
     } else if (is_small_change(points_, change)) {
@@ -352,13 +355,10 @@ class basic_hash_ring : public detail::placement_base<basic_hash_ring<Hash, Name
       add_shares(points_, shares);
     }
     nodes_ = std::move(nodes);
-    take_shares(std::move(shares));
-    return {};
-  }
-
-  void take_shares(share_list&& shares) noexcept {
     shares_ = std::move(shares);
-    rare_ = detail::rare_points_of(points_, nodes_.zones(), shares_);
+    rare.fill(detail::each_point_of(points_));
+    rare_ = std::move(rare);
+    return {};
   }
 
   // All points of these nodes, and what each owns.

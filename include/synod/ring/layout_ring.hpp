@@ -20,6 +20,7 @@
 #include "synod/ring/detail/line_table.hpp"
 #include "synod/ring/detail/node_table.hpp"
 #include "synod/ring/detail/point_layout.hpp"
+#include "synod/ring/detail/rare_points.hpp"
 #include "synod/ring/detail/remade_placement.hpp"
 #include "synod/ring/detail/shared_array.hpp"
 #include "synod/ring/hash_ring.hpp"
@@ -227,7 +228,8 @@ class basic_layout_ring
       return detail::ring_out_of_memory;
     }
     add_shares(points_, shares_);
-    rare_ = detail::rare_points_of(points_, nodes_.zones(), shares_);
+    if (!rare_.build(nodes_.zones(), size, points_of_node, detail::each_point_of(points_)))
+      return detail::ring_out_of_memory;
     return {};
   }
 

@@ -326,12 +326,12 @@ class basic_maglev : public detail::remade_placement<basic_maglev<Hash, Name>, H
     }
     modulus_ = detail::fixed_modulus{options_.slots};
     bool const filled = this->size() < 0xffff ? fill(filler, narrow_) : fill(filler, wide_);
-    if (!filled) return detail::ring_out_of_memory;
-    rare_ = {nodes_.zones(), this->size(), [this](std::uint32_t i) { return shares_[i].points; },
-             [this](auto visit) {
-               for (std::size_t i = 0; i < options_.slots; ++i) visit(ring_point{i, slot(i)});
-             }};
-    return {};
+    auto const count_of = [this](std::uint32_t i) { return shares_[i].points; };
+    auto const for_each_slot = [this](auto visit) {
+      for (std::size_t i = 0; i < options_.slots; ++i) visit(ring_point{i, slot(i)});
+    };
+    if (filled && rare_.build(nodes_.zones(), this->size(), count_of, for_each_slot)) return {};
+    return detail::ring_out_of_memory;
   }
 
   template <class Slot>

@@ -183,9 +183,11 @@ class basic_thinned_ring
     hashes = {};
     if (!points_.lay_out(detail::stored_points{sorted}, sorted.size()) || !marks_.mark(points_))
       return detail::ring_out_of_memory;
-    rare_ = {nodes_.zones(), this->size(), count_of, [this](auto visit) {
-               for (std::size_t i = 0; i < points_.size(); ++i) visit(points_[i]);
-             }};
+    auto const for_each_point = [this](auto visit) {
+      for (std::size_t i = 0; i < points_.size(); ++i) visit(points_[i]);
+    };
+    if (!rare_.build(nodes_.zones(), this->size(), count_of, for_each_point))
+      return detail::ring_out_of_memory;
     count_shares();
     return {};
   }

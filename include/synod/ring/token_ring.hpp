@@ -26,6 +26,7 @@
 #include "synod/ring/detail/node_removal.hpp"
 #include "synod/ring/detail/node_table.hpp"
 #include "synod/ring/detail/point_layout.hpp"
+#include "synod/ring/detail/rare_points.hpp"
 #include "synod/ring/detail/shared_array.hpp"
 #include "synod/ring/detail/token_allocation.hpp"
 #include "synod/ring/detail/token_founding.hpp"
@@ -330,8 +331,9 @@ class basic_token_ring : public detail::placement_base<basic_token_ring<Hash, Na
     layout.finish();
     if (!points_.lay_lines()) return false;
     add_shares(points_, shares_);
-    rare_ = detail::rare_points_of(points_, nodes_.zones(), shares_);
-    return true;
+    return rare_.build(
+        nodes_.zones(), this->size(), [this](std::uint32_t i) { return shares_[i].points; },
+        detail::each_point_of(points_));
   }
 
   // This ring has its nodes already. It gets the tokens of `old` after those of `removal` have left

@@ -18,7 +18,6 @@
 #include "synod/ring/detail/line_cursor.hpp"
 #include "synod/ring/detail/point_layout.hpp"
 #include "synod/ring/detail/point_store.hpp"
-#include "synod/ring/detail/rare_points.hpp"
 #include "synod/ring/detail/shared_array.hpp"
 #include "synod/ring/interval.hpp"
 #include "synod/ring/node.hpp"
@@ -223,6 +222,13 @@ class point_walk {
   stored_points at_;
 };
 
+/// A function that visits all points of a table in order.
+inline auto each_point_of(line_table const& points) noexcept {
+  return [&points](auto visit) {
+    for (point_walk at{points}; !at.done(); at.advance()) visit(*at);
+  };
+}
+
 /// Adds to every node's share what its points own. There is at least one point.
 template <class Shares>
 void add_shares(line_table const& points, Shares& shares) noexcept {
@@ -234,16 +240,6 @@ void add_shares(line_table const& points, Shares& shares) noexcept {
     before = *at;
   }
   shares[first.node].share.hashes += ring_share::whole().hashes - (before.point - first.point);
-}
-
-/// The index of a table whose nodes have these shares.
-template <class Shares>
-rare_points rare_points_of(line_table const& points, zone_map const& zones,
-                           Shares const& shares) noexcept {
-  return {zones, shares.size(), [&](std::uint32_t i) { return shares[i].points; },
-          [&](auto visit) {
-            for (point_walk at{points}; !at.done(); at.advance()) visit(*at);
-          }};
 }
 
 }  // namespace synod::inline SYNOD_ABI::detail

@@ -5,6 +5,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <span>
+#include <utility>
 
 #include "synod/base/abi.hpp"
 #include "synod/ring/detail/shared_array.hpp"
@@ -69,27 +70,50 @@ constexpr std::uint32_t first_among(Cursor const& at, std::span<ring_point const
 /// Takes no memory unless up to 15 zones, or nodes, have 31 of 32 points.
 class rare_points {
  public:
-  rare_points() = default;
-  /// `for_each_point(visit)` visits all points in order, `count_of(node)` of each node. O(nodes),
-  /// and O(points) if an index is needed. Lookups work without one, so a lack of memory is no
-  /// error.
-  rare_points(zone_map const& zones, std::size_t nodes, auto count_of,
-              auto for_each_point) noexcept {
-    for (unsigned by_zone = 0; by_zone < (zones.trivial() ? 1U : 2U); ++by_zone) {
-      ranking largest;
-      if (by_zone == 0) {
-        for (std::uint32_t i = 0; i < nodes; ++i) largest.add({count_of(i), i});
-      } else {
-        auto sizes = shared_array<ring_point>::allocate(zones.count());
-        if (!sizes) return;
-        for (std::size_t z = 0; z < sizes.size(); ++z) sizes[z] = {};
-        for (std::uint32_t i = 0; i < nodes; ++i) {
-          sizes[zones[i]] = {sizes[zones[i]].point + count_of(i), i};
-        }
-        for (std::size_t z = 0; z < sizes.size(); ++z) largest.add(sizes[z]);
+  /// `reserve` and `fill`. Returns false when out of memory.
+  bool build(zone_map const& zones, std::size_t nodes, auto count_of,
+             auto for_each_point) noexcept {
+    if (!reserve(zones, nodes, count_of)) return false;
+    fill(for_each_point);
+    return true;
+  }
+
+  /// Allocates the index for nodes with `count_of(node)` points. Returns false when out of memory.
+  /// O(nodes).
+  bool reserve(zone_map const& zones, std::size_t nodes, auto count_of) noexcept {
+    *this = {};
+    ranking by_node;
+    for (std::uint32_t i = 0; i < nodes; ++i) by_node.add({count_of(i), i});
+    if (!reserve(by_node, nullptr, nodes)) return false;
+    if (zones.trivial()) return true;
+    auto sizes = shared_array<ring_point>::allocate(zones.count());
+    if (!sizes) return false;
+    for (std::size_t z = 0; z < sizes.size(); ++z) sizes[z] = {};
+    for (std::uint32_t i = 0; i < nodes; ++i) {
+      sizes[zones[i]] = {sizes[zones[i]].point + count_of(i), i};
+    }
+    ranking by_zone;
+    for (std::size_t z = 0; z < sizes.size(); ++z) by_zone.add(sizes[z]);
+    return reserve(by_zone, zones.data(), nodes);
+  }
+
+  /// `for_each_point(visit)` visits all points in order. It is called only if there is an index.
+  void fill(auto for_each_point) noexcept {
+    for (std::size_t kind = 0; kind < 2; ++kind) {
+      if (!points_[kind]) continue;
+      shared_array<std::uint8_t> const ranks = std::move(ranks_[kind]);
+      common_group const* const list = groups_.data() + (kind * rare_view::listed);
+      ring_point* end = points_[kind].data();
+      std::span<ring_point const> before;
+      for (std::uint32_t i = 0; list[i].node != no_node; ++i) {
+        if (list[i].others.data() == nullptr) continue;
+        auto const keep = [&](ring_point each) {
+          if (ranks[each.node] > i) *end++ = each;
+        };
+        if (before.data() == nullptr) for_each_point(keep);
+        for (ring_point const each : before) keep(each);
+        before = list[i].others;
       }
-      if (std::uint64_t const room = largest.choose_lists(); room != no_lists)
-        fill(largest, room, by_zone == 0 ? nullptr : zones.data(), nodes, for_each_point);
     }
   }
 
@@ -127,41 +151,39 @@ class rare_points {
     }
   };
 
-  void fill(ranking const& largest, std::uint64_t room, std::uint32_t const* zone_of,
-            std::size_t nodes, auto for_each_point) noexcept {
+  bool reserve(ranking& largest, std::uint32_t const* zone_of, std::size_t nodes) noexcept {
+    std::uint64_t const room = largest.choose_lists();
+    if (room == no_lists) return true;
     if (!groups_) {
       groups_ = shared_array<common_group>::allocate(2 * std::size_t{rare_view::listed});
       for (std::size_t i = 0; i < groups_.size(); ++i) groups_[i] = {};
     }
-    auto& points = zone_of == nullptr ? of_nodes_ : of_zones_;
-    points = shared_array<ring_point>::allocate(room);
-    auto ranks = shared_array<std::uint8_t>::allocate(nodes);
-    if (!groups_ || !points || !ranks) return;
+    std::size_t const kind = zone_of == nullptr ? 0 : 1;
+    points_[kind] = shared_array<ring_point>::allocate(room);
+    ranks_[kind] = shared_array<std::uint8_t>::allocate(nodes);
+    if (!groups_ || !points_[kind] || !ranks_[kind]) return false;
     auto const group_of = [&](std::uint32_t i) { return zone_of == nullptr ? i : zone_of[i]; };
     for (std::uint32_t i = 0; i < nodes; ++i) {
       std::uint8_t rank = 0;
       while (rank < largest.count && group_of(largest.groups[rank].node) != group_of(i)) ++rank;
-      ranks[i] = rank;
+      ranks_[kind][i] = rank;
     }
-    common_group* const list = groups_.data() + (zone_of == nullptr ? 0 : rare_view::listed);
-    ring_point* end = points.data();
-    std::span<ring_point const> before;
+    common_group* const list = groups_.data() + (kind * rare_view::listed);
+    ring_point const* first = points_[kind].data();
+    std::uint64_t rest = largest.total;
     for (std::uint32_t i = 0; i + 1 < largest.count; ++i) {
       list[i].node = largest.groups[i].node;
+      rest -= largest.groups[i].point;
       if (!largest.has_list[i]) continue;
-      ring_point const* const first = end;
-      auto const keep = [&](ring_point each) {
-        if (ranks[each.node] > i) *end++ = each;
-      };
-      if (before.data() == nullptr) for_each_point(keep);
-      for (ring_point const each : before) keep(each);
-      list[i].others = before = {first, static_cast<std::size_t>(end - first)};
+      list[i].others = {first, static_cast<std::size_t>(rest)};
+      first += list[i].others.size();
     }
+    return true;
   }
 
   shared_array<common_group> groups_;
-  shared_array<ring_point> of_nodes_;
-  shared_array<ring_point> of_zones_;
+  shared_array<ring_point> points_[2];   // by node, by zone
+  shared_array<std::uint8_t> ranks_[2];  // of each node's group, from `reserve` until `fill`
 };
 
 }  // namespace synod::inline SYNOD_ABI::detail

@@ -167,9 +167,8 @@ struct ring_state {
     if (!made || removed.empty()) return made;
     anchor_table whole;
     if (!whole.build(static_cast<std::uint32_t>(used), static_cast<std::uint32_t>(capacity)) ||
-        !made->table_.remove_from(whole, removed))
+        !made->table_.remove_from(whole, removed) || !made->index_zones())
       return ring_out_of_memory;
-    made->index_zones();
     return made;
   }
 };
