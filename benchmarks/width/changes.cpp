@@ -101,7 +101,8 @@ struct variant {
   subject of;
   shape form = shape::plain;
   bool has_capacity = false;
-  /// It shares all code for changes with another subject, so it has fewer rows.
+  /// It shares all code for changes with another subject, so it has fewer rows, and CI
+  /// counts only `make`.
   bool is_similar = false;
 };
 
@@ -117,8 +118,8 @@ class rows {
 
   void run() {
     suite_.once({"make", growth::linear}, [&] { return make(all_); });
-    lists("a tenth", std::max<std::size_t>(size_ / 10, 1));
     if (what_.is_similar && RUNNING_ON_VALGRIND != 0) return;
+    lists("a tenth", std::max<std::size_t>(size_ / 10, 1));
     lists("one node", 1);
     lists("nearly all", size_ - 1 - (size_ / 100));
     if (!what_.is_similar && RUNNING_ON_VALGRIND == 0) {

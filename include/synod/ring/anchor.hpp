@@ -225,7 +225,7 @@ class basic_anchor : public detail::placement_base<basic_anchor<Hash, Name>, Has
     if (capacity() != 0 || nodes_.zones().trivial()) return true;
     return rare_.build(
         nodes_.zones(), this->size(), [](std::uint32_t) { return 1U; },
-        [this](auto visit) { for_each_bucket(visit); });
+        [this](auto visit) { this->for_each_bucket(visit); });
   }
 
   detail::node_table<Name> nodes_;
