@@ -224,9 +224,10 @@ class rows {
     suite_.once(row, [&] { return subject_->run(asked); }, keys);
   }
   void per_key(std::string_view name, call what, std::string_view sibling = {},
-               synod::replication rule = {1, spread::nodes}, double limit = 2) {
+               synod::replication rule = {1, spread::nodes}, double limit = 2,
+               width::excuse known = {}) {
     std::size_t const keys = keys_.size() / (what_.lookup == growth::linear ? 16 : 1);
-    measure({name, what_.lookup, sibling, limit}, what, keys, rule);
+    measure({name, what_.lookup, sibling, limit, known}, what, keys, rule);
   }
 
   void owners() {
@@ -238,9 +239,12 @@ class rows {
 
   void one_replica() {
     per_key("owner_if", call::owner_if, "owner");
-    per_key("1 replica, lazy", call::lazy_replicas, "owner");
-    per_key("1 replica, names", call::replica_names, "owner");
-    per_key("1 replica, indices", call::replica_indices, "owner");
+    constexpr width::excuse counts{
+        "it calls `owner`, and adds a few nanoseconds to count replicas"};
+    constexpr synod::replication one{1, spread::nodes};
+    per_key("1 replica, lazy", call::lazy_replicas, "owner", one, 2, counts);
+    per_key("1 replica, names", call::replica_names, "owner", one, 2, counts);
+    per_key("1 replica, indices", call::replica_indices, "owner", one, 2, counts);
   }
 
   void three(std::string const& name, spread how, std::size_t count = 3) {
@@ -254,6 +258,7 @@ class rows {
     std::string const name = "half of all nodes as replicas, " + spread_name;
     std::string const indices = name + ", indices";
     synod::replication const rule{size_ / 2, how};
+    std::size_t const keys = size_ < 100 ? 64 : 1;  // enough for the clock
     width::excuse scans;
     if (what_.lookup == growth::linear)
       scans = {"without memory for all scores, it scans the nodes for every few replicas",
@@ -261,9 +266,10 @@ class rows {
     constexpr width::excuse restarts{
         "an iterator cannot allocate, so it starts over for every 16 nodes; spans do not",
         growth::quadratic};
-    measure({indices, growth::linear, {}, 2, scans}, call::replica_indices, 1, rule);
-    measure({name + ", names", growth::linear, indices, 2, scans}, call::replica_names, 1, rule);
-    measure({name + ", lazy", growth::linear, indices, 2, restarts}, call::lazy_replicas, 1, rule);
+    measure({indices, growth::linear, {}, 2, scans}, call::replica_indices, keys, rule);
+    measure({name + ", names", growth::linear, indices, 2, scans}, call::replica_names, keys, rule);
+    measure({name + ", lazy", growth::linear, indices, 2, restarts}, call::lazy_replicas, keys,
+            rule);
   }
 
   void shared() {
