@@ -43,7 +43,7 @@ P& as(any_ring const& ring) {
 }
 
 template <class P>
-synod::result<P> changed(P&& ring, change what, fleet const& some) {
+synod::result<P> changed(P& ring, change what, fleet const& some) {
   auto const& nodes = some.nodes<P>();
   auto const& ids = some.ids<P>();
   switch (what) {
@@ -75,7 +75,7 @@ subject subject_of() {
       .copy = [](any_ring const& ring) -> any_ring { return std::make_shared<P>(as<P>(ring)); },
       .apply =
           [](any_ring const& ring, change what, fleet const& some) {
-            as<P>(ring) = changed<P>(std::move(as<P>(ring)), what, some).value();
+            as<P>(ring) = changed(as<P>(ring), what, some).value();
             return true;
           },
       .equal = [](any_ring const& a, any_ring const& b) { return as<P>(a) == as<P>(b); },

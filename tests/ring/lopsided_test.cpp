@@ -102,6 +102,8 @@ TEST_CASE("small zones and light nodes give the replica sets of a plain walk") {
 TEST_CASE("large replica sets are right where nodes share the bits of the bitmap") {
   std::vector<synod::basic_ring_node<synod::node_id>> nodes;
   std::vector<std::string> zones;
+  zones.reserve(30);
+  nodes.reserve(131'072);
   for (int i = 0; i < 30; ++i) zones.push_back(std::to_string(i));
   for (std::uint64_t i = 0; i < 131'072; ++i) nodes.push_back({{i}, 1, zones[i % 30]});
   auto const ring = synod::numbered_jump_back::make(nodes).value();
