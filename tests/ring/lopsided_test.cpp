@@ -103,9 +103,9 @@ TEST_CASE("large replica sets are right where nodes share the bits of the bitmap
   std::vector<synod::basic_ring_node<synod::node_id>> nodes;
   std::vector<std::string> zones;
   zones.reserve(30);
-  nodes.reserve(131'072);
+  nodes.reserve(160'000);
   for (int i = 0; i < 30; ++i) zones.push_back(std::to_string(i));
-  for (std::uint64_t i = 0; i < 131'072; ++i) nodes.push_back({{i}, 1, zones[i % 30]});
-  auto const ring = synod::numbered_jump_back::make(nodes).value();
-  for (std::uint64_t i = 0; i < 3; ++i) check_against_plain_walk(ring, 200, synod::mix64(i));
+  for (std::uint64_t i = 0; i < 160'000; ++i) nodes.push_back({{i}, 1, zones[i % 30]});
+  auto const ring = synod::numbered_anchor::make(nodes, nodes.size()).value();
+  for (std::uint64_t i = 0; i < 2; ++i) check_against_plain_walk(ring, 1500, synod::mix64(i));
 }
