@@ -30,7 +30,7 @@ struct server {
   bool operator==(server const&) const = default;
 };
 using typed_ring = synod::typed_ring<server, &server::node>;
-using static_ring = synod::static_ring<64, 1024 * 12>;
+using static_ring = synod::static_ring<64, 12'288>;
 
 enum class shape : std::uint8_t {
   plain,
@@ -65,7 +65,7 @@ struct fleet {
       case shape::lone_node: return add(i, 1, i == 2 ? "north" : half);
       case shape::small_zones: return add(i, 1, i < 2 || i > 6 ? half : i < 4 ? "north" : "south");
       case shape::heavy_node: return add(i, i == 0 ? static_cast<double>(size) : light);
-      case shape::mixed_weights: return add(i, static_cast<double>(1 + (i % 7 / 3)), third);
+      case shape::mixed_weights: return add(i, static_cast<double>(1 + (i % 7 % 3)), third);
     }
   }
 
