@@ -171,7 +171,7 @@ set(SYNOD_HEADERS
   synod/ring/detail/token_allocation.hpp
   synod/ring/detail/token_founding.hpp
   synod/ring/detail/token_shares.hpp
-  synod/ring/detail/tournament.hpp
+  synod/ring/detail/node_tournament.hpp
   synod/ring/detail/virtual_nodes.hpp
   synod/ring/detail/zone_map.hpp
   synod/ring/envoy_ring.hpp

@@ -157,13 +157,7 @@ class bucket_placement
   }
 
   bool index_zones() noexcept {
-    auto const for_each_bucket = [this](auto visit) {
-      for (std::uint32_t i = 0; i < this->size(); ++i) visit(ring_point{i, i});
-    };
-    rare_ = {};
-    return nodes_.zones().trivial() ||
-           rare_.build(
-               nodes_.zones(), this->size(), [](std::uint32_t) { return 1U; }, for_each_bucket);
+    return rare_.build(nodes_.zones(), this->size());
   }
 
   detail::node_table<Name> nodes_;

@@ -31,17 +31,21 @@ struct jump_walk {
   std::uint64_t bucket = 0;
   std::uint64_t next = whole(draw(0x1p31));
 
-  /// Moves to `next` if that is below the limit. `most` is at least the bucket that it moves to.
-  SYNOD_ALWAYS_INLINE constexpr void step(std::uint64_t most) noexcept {
+  /// The fraction of a product from which rounding may decide, for buckets up to `most`.
+  static constexpr std::uint64_t doubtful_from(std::uint64_t most) noexcept {
+    constexpr std::uint64_t rounding = 1024;  // at most: 2^31 in 53 bits, in units of 2^-31
+    return most + rounding < max_buckets ? (max_buckets - most - rounding) << 33 : 0;
+  }
+
+  /// Moves to `next` if that is below the limit.
+  SYNOD_ALWAYS_INLINE constexpr void step(std::uint64_t doubtful) noexcept {
     bucket = if_below(next, limit, next, bucket);
     limit = if_below<std::uint64_t>(next, limit, limit, 0);
     double part = draw(0x1p62);
     // In units of 2^-64, and too small by less than its first factor, as `part` loses its fraction.
     uint128 const product = static_cast<uint128>((next + 1) << 33) * whole(part);
     next = static_cast<std::uint64_t>(product >> 64);
-    constexpr std::uint64_t rounding = 1024;  // at most: 2^31 in 53 bits, in units of 2^-31
-    if ((static_cast<std::uint64_t>(product) >> 33) + (most + rounding) >= max_buckets)
-        [[unlikely]] {
+    if (static_cast<std::uint64_t>(product) >= doubtful) [[unlikely]] {
 #if defined(__FAST_MATH__)  // which would multiply first and divide then
       if (!SYNOD_STD(is_constant_evaluated)()) part = rounded(part);
 #endif
@@ -72,8 +76,9 @@ constexpr std::uint32_t jump_bucket(
   // Nine in ten keys need no more steps than these. Idling through the rest of them is cheaper than
   // a branch that the CPU cannot predict, unless `buckets` is too loose a bound for rounding.
   int const bits = 64 - SYNOD_COUNTL_ZERO64(buckets);
-  for (int steps = bits < 27 ? bits * 7 / 8 + 1 : 0; steps > 0; --steps) walk.step(buckets);
-  while (walk.next < walk.limit) walk.step(walk.next);
+  std::uint64_t const doubtful = detail::jump_walk::doubtful_from(buckets);
+  for (int steps = bits < 27 ? bits * 7 / 8 + 1 : 0; steps > 0; --steps) walk.step(doubtful);
+  while (walk.next < walk.limit) walk.step(detail::jump_walk::doubtful_from(walk.next));
   return static_cast<std::uint32_t>(walk.bucket);
 }
 

@@ -17,6 +17,7 @@
 #include "synod/hash/xxh3.hpp"
 #include "synod/ring/detail/ieee_double.hpp"
 #include "synod/ring/detail/node_table.hpp"
+#include "synod/ring/detail/rare_points.hpp"
 #include "synod/ring/detail/remade_placement.hpp"
 #include "synod/ring/detail/rendezvous_scores.hpp"
 #include "synod/ring/detail/shared_array.hpp"
@@ -58,7 +59,7 @@ class basic_rendezvous : public detail::remade_placement<basic_rendezvous<Hash, 
     basic_rendezvous made;
     auto const wrong = made.nodes_.build(nodes, detail::node_order::by_name);
     if (wrong.code != errc::ok) return wrong;
-    if (!made.prepare()) return detail::ring_out_of_memory;
+    if (!made.prepare() || !made.rare_.build(made.nodes_.zones(), made.size())) return detail::ring_out_of_memory;
     return made;
   }
 
@@ -139,6 +140,7 @@ class basic_rendezvous : public detail::remade_placement<basic_rendezvous<Hash, 
   detail::shared_array<double> per_weight_;     // none: all nodes weigh the same
   detail::shared_array<float> inverse_weights_;
   detail::rendezvous_nodes scores_;  // refers to the arrays, and is stale after a move
+  detail::rare_points rare_;
 };
 
 using rendezvous = basic_rendezvous<>;

@@ -156,12 +156,14 @@ class replica_picker {
   // All candidates so far clash, so the next replica is the first of all that does not.
   SYNOD_NOINLINE constexpr bool skip(auto was_given) noexcept {
     auto const accepts = [&](std::uint32_t node) { return !was_given(*this, node); };
-    if constexpr (is_ranking) {
+    std::span<ring_point const> points;
+    if (from_.rare.groups != nullptr) points = from_.rare.points(is_by_zone(), accepts);
+    if (points.data() != nullptr) {
+      node_ = first_among(at_, points, from_.rare.position, accepts);
+    } else if constexpr (is_ranking) {
       node_ = from_.start.first_accepted(accepts);
     } else {
-      auto const points = from_.rare.points(is_by_zone(), accepts);
-      if (points.data() == nullptr) return false;
-      node_ = first_among(at_, points, from_.rare.position, accepts);
+      return false;
     }
     return node_ != no_node;
   }

@@ -186,12 +186,10 @@ class anchor_table {
       return no_node;
     std::uint32_t const first =
         anchored_ ? scaled_to(chained_hash(hash, 1), count()) : first_draw_(hash);
-    if (!sequential_)
-      return buckets_[first].left == 0 ? buckets_[first].link : find_from(first, hash);
-    // Where many buckets are spare, a second draw for all keys costs less than a branch.
-    std::uint32_t const at =
-        has_many_spares_ ? if_below(first, working_, first, scaled_to(chained_hash(hash, 2), first))
-                         : first;
+    if (first < direct_) [[likely]]
+      return first;
+    if (!sequential_) return buckets_[first].left == 0 ? buckets_[first].link : find_from(first, hash);
+    std::uint32_t const at = if_below(first, working_, first, scaled_to(chained_hash(hash, 2), first));
     if (at < working_) [[likely]]
       return at;
     return find_from(first, hash);
@@ -236,17 +234,18 @@ class anchor_table {
     sequential_ = true;
     for (std::uint32_t i = working_; i < count() && sequential_; ++i)
       sequential_ = buckets_[i].left == i;
-    has_many_spares_ = working_ < count() - count() / 16;
+    // Where many buckets are spare, a second draw for all keys costs less than a branch.
+    direct_ = sequential_ && working_ >= count() - count() / 16 ? working_ : 0;
     if (!anchored_) first_draw_ = jump_back_buckets{count()};
   }
 
   shared_array<anchor_bucket> buckets_;
   std::uint32_t working_ = 0;
+  std::uint32_t direct_ = 0;  // a first draw below this is the index of the node
   jump_back_buckets first_draw_{1};
   bool anchored_ = false;
   bool whole_ = false;  // no fixed capacity and none removed
   bool sequential_ = false;
-  bool has_many_spares_ = false;
 };
 
 }  // namespace synod::inline SYNOD_ABI::detail

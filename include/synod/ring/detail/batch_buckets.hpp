@@ -97,16 +97,17 @@ inline void resolve_spare_draws(std::uint32_t working, std::span<std::uint64_t c
     done = hashes.size() - hashes.size() % isa.width;
     count = positions_from(isa, out, done, working, pending);
   });
-  auto const visit = [&](std::uint8_t key, std::uint32_t bucket) {
-    out[key] = bucket;
+  auto const keep_if_spare = [&](std::uint8_t key) {
     pending[count] = key;
-    count += bucket >= working ? 1u : 0u;
+    count += out[key] >= working ? 1U : 0U;
   };
-  for (; done < hashes.size(); ++done) visit(static_cast<std::uint8_t>(done), out[done]);
+  for (; done < hashes.size(); ++done) keep_if_spare(static_cast<std::uint8_t>(done));
   for (std::uint64_t draw = 2; count != 0; ++draw) {
-    for (std::uint8_t const key : std::span{pending, std::exchange(count, 0)}) {
-      visit(key, scaled_to(chained_hash(hashes[key], draw), out[key]));
-    }
+    std::span<std::uint8_t const> const keys{pending, std::exchange(count, 0)};
+    std::uint64_t const offset = draw * chain_increment;
+    // Two loops: a store whose address is known late would hold up the loads behind it.
+    for (std::uint8_t const key : keys) out[key] = scaled_to(mix64(hashes[key] + offset), out[key]);
+    for (std::uint8_t const key : keys) keep_if_spare(key);
   }
 }
 

@@ -78,6 +78,15 @@ class rare_points {
     return true;
   }
 
+  /// The same for placements without points, where each node counts as one point at its index.
+  bool build(zone_map const& zones, std::size_t nodes) noexcept {
+    auto const for_each_node = [nodes](auto visit) {
+      for (std::uint32_t i = 0; i < nodes; ++i) visit(ring_point{i, i});
+    };
+    *this = {};
+    return zones.trivial() || build(zones, nodes, [](std::uint32_t) { return 1U; }, for_each_node);
+  }
+
   /// Allocates the index for nodes with `count_of(node)` points. Returns false when out of memory.
   /// O(nodes).
   bool reserve(zone_map const& zones, std::size_t nodes, auto count_of) noexcept {

@@ -9,6 +9,7 @@
 #include <cstdint>
 #include <initializer_list>
 #include <limits>
+#include <span>
 
 #include "synod/base/abi.hpp"
 #include "synod/base/compiler.hpp"
@@ -18,6 +19,7 @@
 #include "synod/ring/detail/negative_log.hpp"
 #include "synod/ring/detail/rendezvous_estimates.hpp"
 #include "synod/ring/node.hpp"
+#include "synod/ring/point.hpp"
 
 namespace synod::inline SYNOD_ABI::detail {
 
@@ -290,18 +292,28 @@ class rendezvous_cursor {
     for (std::uint32_t i = 0; i < found_; ++i) {
       if (accepts(ahead_[i].node)) return ahead_[i].node;
     }
+    return nearest_accepted(nodes_.count, [](std::uint32_t i) { return i; }, accepts);
+  }
+  /// As `detail::first_among`, where each point is a node.
+  std::uint32_t first_among(std::span<ring_point const> points, std::uint64_t,
+                            auto accepts) const noexcept {
+    return nearest_accepted(points.size(), [points](std::uint32_t i) { return points[i].node; }, accepts);
+  }
+
+ private:
+  std::uint32_t nearest_accepted(std::size_t count, auto node_at, auto& accepts) const {
     rendezvous_distance best;
-    for (std::uint32_t i = 0; i < nodes_.count; ++i) {
-      std::uint64_t const plain = nodes_.plain(hash_, i);
-      if (best.node != no_node && nodes_.is_beyond(plain, i, best)) continue;
-      if (!accepts(i)) continue;
-      rendezvous_distance const one = nodes_.distance(plain, i);
+    for (std::uint32_t i = 0; i < count; ++i) {
+      std::uint32_t const node = node_at(i);
+      std::uint64_t const plain = nodes_.plain(hash_, node);
+      if (best.node != no_node && nodes_.is_beyond(plain, node, best)) continue;
+      if (!accepts(node)) continue;
+      rendezvous_distance const one = nodes_.distance(plain, node);
       if (best.node == no_node || one < best) best = one;
     }
     return best.node;
   }
 
- private:
   static constexpr std::uint32_t most_ahead = 4;
 
   rendezvous_nodes nodes_;

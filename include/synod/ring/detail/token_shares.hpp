@@ -11,7 +11,7 @@
 
 #include "synod/base/abi.hpp"
 #include "synod/ring/detail/shared_array.hpp"
-#include "synod/ring/detail/tournament.hpp"
+#include "synod/ring/detail/node_tournament.hpp"
 #include "synod/ring/interval.hpp"
 #include "synod/ring/node.hpp"
 #include "synod/ring/point.hpp"
@@ -101,7 +101,7 @@ class token_shares {
 
   /// Returns false when out of memory.
   bool rank_takers() noexcept {
-    auto const build = [this](tournament& ranking, auto is_seated) {
+    auto const build = [this](node_tournament& ranking, auto is_seated) {
       auto const seated = [&](std::size_t i) {
         auto const node = static_cast<std::uint32_t>(i);
         return (this->*is_seated)(node) ? node : no_node;
@@ -186,9 +186,9 @@ class token_shares {
   std::uint64_t remainder_ = 0;
   std::uint64_t whole_ = 0;  // all quotas
   shared_array<account> accounts_;
-  tournament givers_;
-  tournament takers_;
-  tournament poorest_;
+  node_tournament givers_;
+  node_tournament takers_;
+  node_tournament poorest_;
   shared_array<std::uint32_t> seats_;  // by `key_of`
   shared_array<std::uint32_t> mixed_;  // matches, the earliest first
   std::size_t mixed_count_ = 0;

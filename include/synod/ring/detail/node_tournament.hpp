@@ -14,7 +14,7 @@ namespace synod::inline SYNOD_ABI::detail {
 
 /// Match 1 is the final, and match m is played between the winners of 2m and 2m + 1. A seat holds a
 /// node or `no_node`. `beats(a, b)` is a strict total order of nodes.
-class tournament {
+class node_tournament {
  public:
   /// Returns false when out of memory. O(seats).
   bool build(std::size_t seats, auto seated, auto beats) noexcept {
