@@ -156,9 +156,7 @@ class bucket_placement
     return made;
   }
 
-  bool index_zones() noexcept {
-    return rare_.build(nodes_.zones(), this->size());
-  }
+  bool index_zones() noexcept { return rare_.build(nodes_.zones(), this->size()); }
 
   detail::node_table<Name> nodes_;
   detail::rare_points rare_;  // a node's point is its bucket

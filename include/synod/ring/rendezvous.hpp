@@ -59,7 +59,8 @@ class basic_rendezvous : public detail::remade_placement<basic_rendezvous<Hash, 
     basic_rendezvous made;
     auto const wrong = made.nodes_.build(nodes, detail::node_order::by_name);
     if (wrong.code != errc::ok) return wrong;
-    if (!made.prepare() || !made.rare_.build(made.nodes_.zones(), made.size())) return detail::ring_out_of_memory;
+    if (!made.prepare() || !made.rare_.build(made.nodes_.zones(), made.size()))
+      return detail::ring_out_of_memory;
     return made;
   }
 

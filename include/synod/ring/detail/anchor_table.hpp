@@ -188,8 +188,10 @@ class anchor_table {
         anchored_ ? scaled_to(chained_hash(hash, 1), count()) : first_draw_(hash);
     if (first < direct_) [[likely]]
       return first;
-    if (!sequential_) return buckets_[first].left == 0 ? buckets_[first].link : find_from(first, hash);
-    std::uint32_t const at = if_below(first, working_, first, scaled_to(chained_hash(hash, 2), first));
+    if (!sequential_)
+      return buckets_[first].left == 0 ? buckets_[first].link : find_from(first, hash);
+    std::uint32_t const at =
+        if_below(first, working_, first, scaled_to(chained_hash(hash, 2), first));
     if (at < working_) [[likely]]
       return at;
     return find_from(first, hash);

@@ -297,7 +297,8 @@ class rendezvous_cursor {
   /// As `detail::first_among`, where each point is a node.
   std::uint32_t first_among(std::span<ring_point const> points, std::uint64_t,
                             auto accepts) const noexcept {
-    return nearest_accepted(points.size(), [points](std::uint32_t i) { return points[i].node; }, accepts);
+    return nearest_accepted(
+        points.size(), [points](std::uint32_t i) { return points[i].node; }, accepts);
   }
 
  private:

@@ -10,8 +10,8 @@
 #include <cstdint>
 
 #include "synod/base/abi.hpp"
-#include "synod/ring/detail/shared_array.hpp"
 #include "synod/ring/detail/node_tournament.hpp"
+#include "synod/ring/detail/shared_array.hpp"
 #include "synod/ring/interval.hpp"
 #include "synod/ring/node.hpp"
 #include "synod/ring/point.hpp"
