@@ -81,6 +81,9 @@ void check_lopsided(double heavy, double light, auto... option) {
   check(synod::load_ring<P>(save_ring(ring)).value());
   for (std::size_t i = 0; i < nodes.size(); ++i) nodes[i].zone = std::to_string(i % 40);
   check(ring.with_only(nodes).value());
+  P const taken = std::move(ring);
+  // NOLINTNEXTLINE(*-use-after-move): what was moved from has no nodes
+  CHECK(ring.replicas_of(0, 2, synod::spread::zones).shortfall() == 2);
 }
 
 }  // namespace

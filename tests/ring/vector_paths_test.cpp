@@ -82,8 +82,13 @@ void compare_with_definition(placement const& from) {
 
 TEST_CASE("vector paths: rendezvous with draws that nearly tie, wrap or lie at the limit",
           "[ring][rendezvous][rendezvous_trusts_estimates]") {
-  std::vector<std::vector<double>> const weights{
-      {1}, {1, 1.5, 4}, {1, 1 + 1e-9}, {1, 1e9}, {1e-40, 1e-35, 1e-35, 1}, {1e-290, 2e-290}};
+  std::vector<std::vector<double>> const weights{{1},
+                                                 {1, 1.5, 4},
+                                                 {1, 1 + 1e-9},
+                                                 {1, 1e9},
+                                                 {1, 1, 1, 1, 1, 1, 1, 1, 1, 1e28},
+                                                 {1e-40, 1e-35, 1e-35, 1},
+                                                 {1e-290, 2e-290}};
   synod::splitmix64 random{6};
   for (auto const& pattern : weights) {
     for (std::size_t const count : {2U, 7U, 8U, 14U, 16U, 17U, 33U, 100U, 1024U, 2048U, 2049U}) {

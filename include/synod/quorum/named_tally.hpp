@@ -3,6 +3,7 @@
 #pragma once
 
 #include <array>
+#include <bit>
 #include <concepts>
 #include <cstddef>
 #include <cstdint>
@@ -14,6 +15,7 @@
 #include "synod/base/ids.hpp"
 #include "synod/base/named_error.hpp"
 #include "synod/base/result.hpp"
+#include "synod/hash/little_endian.hpp"
 #include "synod/quorum/detail/slot_index.hpp"
 #include "synod/quorum/detail/voter_name.hpp"
 #include "synod/quorum/tally.hpp"
@@ -100,7 +102,10 @@ template <hashable_name Voter>
 constexpr std::uint64_t hash_of_name(Voter const& name) noexcept {
   if constexpr (is_plain_text<Voter>) {
     std::uint64_t hash = 0;
-    for (char const c : name) hash = hash * 257 + static_cast<unsigned char>(c);
+    std::size_t at = 0;
+    for (; at + 8 <= name.size(); at += 8)
+      hash = std::rotl(hash * 0x9e3779b97f4a7c15, 29) + load64(name.data() + at);
+    for (; at < name.size(); ++at) hash = hash * 257 + load8(name.data() + at);
     return hash;
   } else if constexpr (std::integral<Voter>) {
     return static_cast<std::uint64_t>(name);

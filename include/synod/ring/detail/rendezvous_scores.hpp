@@ -178,7 +178,7 @@ struct rendezvous_nodes : rendezvous_estimates {
       limit = static_cast<std::int32_t>(static_cast<std::uint32_t>(2 * bound + bias));
     } else {
       double const bound = reach + (last != nullptr ? last->weighted / unit : 0);
-      if (!(bound < double{max_inverse_weight})) return 0;
+      if (!(bound < 0x1p122)) return 0;  // beyond every estimate
       near.limit = {bound * unit, 0, 0};
       limit = SYNOD_BIT_CAST(std::int32_t, static_cast<float>(bound * (1 + 0x1p-16)));
     }
@@ -262,7 +262,7 @@ inline double weighted_reach(rendezvous_nodes const& nodes) noexcept {
     float near = 0;
     for (std::uint32_t i = 0; i < nodes.count; ++i)
       near += further / (further + nodes.inverse_weights[i]);
-    if (double{near} < rendezvous_nodes::expected_near && reach < 0x1p100F / factor)
+    if (double{near} < rendezvous_nodes::expected_near && reach < 0x1p120F / factor)
       reach *= factor;
   }
   return double{reach};

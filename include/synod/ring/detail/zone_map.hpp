@@ -21,6 +21,19 @@ namespace synod::inline SYNOD_ABI::detail {
 /// it takes no memory.
 class zone_map {
  public:
+  zone_map() = default;
+  zone_map(zone_map const&) = default;
+  zone_map& operator=(zone_map const&) = default;
+  /// What is moved from has no zones, as its table has no nodes.
+  zone_map(zone_map&& other) noexcept
+      : zone_of_(std::move(other.zone_of_)), count_(std::exchange(other.count_, 0)) {}
+  zone_map& operator=(zone_map&& other) noexcept {
+    zone_of_ = std::move(other.zone_of_);
+    count_ = std::exchange(other.count_, 0);
+    return *this;
+  }
+  ~zone_map() = default;
+
   /// False when the memory is not to be had.
   template <class Name>
   bool build(std::span<basic_ring_node<Name> const> nodes) noexcept {
