@@ -251,7 +251,10 @@ class rows {
     std::string const indices = name + ", indices";
     per_key(indices, call::replica_indices, {}, {count, how});
     per_key(name + ", names", call::replica_names, indices, {count, how});
-    per_key(name + ", lazy", call::lazy_replicas, indices, {count, how});
+    width::excuse copies_state;
+    if (what_.name == "maglev")
+      copies_state = {"setting up an iterator costs as much as its three table reads"};
+    per_key(name + ", lazy", call::lazy_replicas, indices, {count, how}, 2, copies_state);
   }
 
   void many(std::string const& spread_name, spread how) {

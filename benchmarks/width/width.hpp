@@ -3,6 +3,7 @@
 //   synod-width-NAME LARGEST_SIZE [FILTER]
 #pragma once
 
+#include <malloc.h>
 #include <valgrind/callgrind.h>
 
 #include <algorithm>
@@ -45,7 +46,11 @@ void keep(auto const& value) { asm volatile("" : : "g"(&value) : "memory"); }
 class suite {
  public:
   suite(int count, char** words)
-      : largest_(count > 1 ? std::stoul(words[1]) : 10'000), filter_(count > 2 ? words[2] : "") {}
+      : largest_(count > 1 ? std::stoul(words[1]) : 10'000), filter_(count > 2 ? words[2] : "") {
+    // Freed memory stays in the process. Otherwise only the largest size would pay for page faults.
+    mallopt(M_MMAP_MAX, 0);         // NOLINT(concurrency-mt-unsafe)
+    mallopt(M_TRIM_THRESHOLD, -1);  // NOLINT(concurrency-mt-unsafe)
+  }
 
   [[nodiscard]] std::array<std::size_t, 3> sizes() const {
     return {largest_ / 100, largest_ / 10, largest_};

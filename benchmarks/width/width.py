@@ -2,6 +2,7 @@
 """Runs the width programs and flags operations that grow faster than their job, or are slower than a sibling."""
 
 import argparse
+import math
 import re
 import subprocess
 import sys
@@ -12,12 +13,14 @@ from pathlib import Path
 # A tenfold size may cost this multiple of what the job's growth gives: logarithms, and for times also caches.
 TIME_ALLOWANCE = 4.0
 INSTRUCTION_ALLOWANCE = 2.5
+REPEATS = 2  # of a flagged subject, since other work on the machine can only add time
 TIMED_SIZE = 10_000
 COUNTED_SIZE = 500
 
 
 @dataclass
 class Row:
+    program: Path
     job: int
     sibling: str
     limit: float
@@ -50,13 +53,11 @@ def run(program: Path, subjects: str, is_counted: bool) -> list[tuple[list[str],
         return list(zip(lines, map(float, totals[:-1]), strict=True))  # the last part is the program's exit
 
 
-def measure(programs: list[Path], subjects: str, is_counted: bool) -> Rows:
-    rows: Rows = {}
-    for program in programs:
-        for (subject, operation, size, count, _, job, sibling, limit, reason, grows), cost in run(program, subjects, is_counted):
-            row = rows.setdefault((subject, operation), Row(int(job), sibling, float(limit), reason, int(grows)))
-            row.costs[int(size)] = cost / int(count)
-    return rows
+def measure(rows: Rows, program: Path, subjects: str, is_counted: bool) -> None:
+    """Keeps the lowest cost of a row that has been measured before."""
+    for (subject, operation, size, count, _, job, sibling, limit, reason, grows), cost in run(program, subjects, is_counted):
+        row = rows.setdefault((subject, operation), Row(program, int(job), sibling, float(limit), reason, int(grows)))
+        row.costs[int(size)] = min(cost / int(count), row.costs.get(int(size), math.inf))
 
 
 def judge(rows: Rows, subject: str, row: Row, is_counted: bool) -> tuple[str, bool]:
@@ -71,6 +72,12 @@ def judge(rows: Rows, subject: str, row: Row, is_counted: bool) -> tuple[str, bo
     return ", ".join(flags), is_excused
 
 
+def suspects(rows: Rows) -> set[tuple[Path, str]]:
+    """The subjects with a flagged time that has no reason."""
+    verdicts = [(row.program, subject, *judge(rows, subject, row, is_counted=False)) for (subject, _), row in rows.items()]
+    return {(program, subject) for program, subject, flags, is_excused in verdicts if flags and not is_excused}
+
+
 def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("programs", nargs="+", type=Path)
@@ -78,7 +85,12 @@ def main() -> int:
     parser.add_argument("--instructions", action="store_true", help="count instructions at smaller sizes, and judge only growth")
     parser.add_argument("--all", action="store_true", help="also print the rows without a flag")
     options = parser.parse_args()
-    rows = measure(options.programs, options.subjects, options.instructions)
+    rows: Rows = {}
+    for program in options.programs:
+        measure(rows, program, options.subjects, options.instructions)
+    for _ in range(0 if options.instructions else REPEATS):
+        for program, subject in suspects(rows):
+            measure(rows, program, subject, is_counted=False)
     if not rows:
         sys.exit("width: no subject matches")
     excused = failed = 0
