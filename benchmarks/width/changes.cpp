@@ -148,7 +148,9 @@ class rows {
     parts made;
     std::vector<bool> is_chosen(size_);
     for (std::size_t k = 0; k < count; ++k) {
-      std::size_t const i = of_.removes_only_the_last ? size_ - 1 - k : (k * 7907 + 1) % size_;
+      // Never node 0, which may be the heavy one.
+      std::size_t const i =
+          of_.removes_only_the_last ? size_ - 1 - k : 1 + (k * 7907 % (size_ - 1));
       is_chosen[i] = true;
       made.some.add(i, what_.form, size_);
       made.reweighted.add(i, all_.named[i].weight == 1 ? 2 : 1, std::string{all_.named[i].zone});
@@ -199,7 +201,7 @@ class rows {
 
   void saving() {
     any_ring const same = make(all_);
-    suite_.once({"copy"}, [&] { return of_.copy(ring_); });
+    suite_.each({"copy"}, 64, [&](std::size_t) { return of_.copy(ring_); });
     suite_.once({"==", growth::linear, "make"}, [&] { return of_.equal(ring_, same); });
     auto const bytes = of_.save(ring_);
     // Both also look up 1,024 keys, which outweighs making a small placement.

@@ -94,7 +94,7 @@ class subject_of final : public subject {
     auto const [what, keys, rule] = asked;
     auto const& names = synod::detail::untyped(ring_);
     if (what == call::owner_if) {
-      for (auto const& key : keys) keep(ring_.owner_if(key, [](auto const&) { return true; }));
+      for (auto const& key : keys) keep(*ring_.owner_if(key, [](auto const&) { return true; }));
     } else if (what == call::lazy_replicas) {
       for (auto const& key : keys) {
         for (auto const& node : ring_.replicas(key, rule)) keep(node);

@@ -364,8 +364,7 @@ class placement_base {
   /// The first of the key's replicas whose name `is_healthy` accepts, so the owner if possible;
   /// nothing if it accepts no node. It may be called several times for a node.
   template <key_like Key, predicate_of<Name> IsHealthy>
-  SYNOD_ALWAYS_INLINE constexpr std::optional<Name> owner_if(Key const& key,
-                                                             IsHealthy&& is_healthy) const& {
+  constexpr std::optional<Name> owner_if(Key const& key, IsHealthy&& is_healthy) const& {
     static_assert(sizeof(key_check<Placement, Key>) != 0);
     auto const nodes = self().nodes();
     std::uint32_t const index = owner_index_if(self(), hash_of(key), [&](std::uint32_t i) {
