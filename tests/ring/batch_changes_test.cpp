@@ -42,6 +42,7 @@ void check_batch_removal() {
 
 std::vector<synod::ring_node> batch_nodes(std::size_t count) {
   std::vector<synod::ring_node> all;
+  all.reserve(count);
   for (std::size_t i = 0; i < count; ++i) {
     all.push_back({"n" + std::to_string(i * 37 % 101), 1, i % 4 == 0 ? "" : std::to_string(i % 7)});
   }
