@@ -92,7 +92,7 @@ concept converts_to_vote = std::is_scalar_v<Yes> && !std::is_same_v<Yes, bool>;
 ///
 /// Holds two sets, the system and its sums; no allocation. Up to 64 members by default; for n of
 /// them `tally<System, voter_set_for<n>>`, 16 bytes for every 64. A vote takes amortized constant
-/// time for counts, weights and hierarchies; any other system is asked once for each vote.
+/// time for counts, weights and hierarchies; any other system is asked once or twice a vote.
 template <class System, class Set = voter_set>
   requires quorum_system<System, Set>
 class tally {
@@ -131,8 +131,8 @@ class tally {
     yes_.insert_in_word(word, news & -std::uint64_t{yes});
     if constexpr (counting_system<System>) {
       counts_.add(SYNOD_MUTANT(R03, news != 0, yes), yes);
-    } else if (news != 0) {
-      counts_.add(system_, slot, yes, yes_, heard_);
+    } else if constexpr (keeps_verdict) {
+      if (news != 0) counts_.add(system_, slot, yes, yes_, heard_);
     }
     return now();
   }
@@ -148,8 +148,14 @@ class tally {
       bool const lost = SYNOD_MUTANT(lost_by_noes, system_.size() < needed + counts_.no(),
                                      counts_.no() >= needed);
       return static_cast<verdict>(int{won} | int{lost && !won} << 1);  // again no branch
-    } else {
+    } else if constexpr (keeps_verdict) {
       return counts_.now(system_);
+    } else {
+      if (system_.is_quorum(yes_)) return verdict::won;
+      bool const can_win =
+          SYNOD_MUTANT(lost_by_noes, system_.is_quorum(no().complement(system_.size())),
+                       !system_.is_quorum(no()));
+      return can_win ? verdict::pending : verdict::lost;
     }
   }
 
@@ -166,11 +172,16 @@ class tally {
   }
 
  private:
+  // A set of one word is judged quickly, and Raft's core has no room for more state.
+  static constexpr bool keeps_verdict =
+      Set::max_slots > 64 || !std::is_empty_v<detail::running_sums<System>>;
+  struct nothing {};
+
   Set yes_;
   Set heard_;
-  std::conditional_t<counting_system<System>, detail::vote_counts,
-                     detail::running_verdict<System, Set>>
-      counts_;
+  [[no_unique_address]] std::conditional_t<
+      counting_system<System>, detail::vote_counts,
+      std::conditional_t<keeps_verdict, detail::running_verdict<System, Set>, nothing>> counts_;
   System system_{};
 };
 
