@@ -29,8 +29,10 @@ class mapped_walk {
     using iterator_category = std::input_iterator_tag;
 
     iterator() = default;
+    iterator(position at, Map map) noexcept : at_(std::move(at)), map_(std::move(map)) {}
     /// Makes the position in place, since that of a replica walk is large.
-    iterator(auto make_position, Map map) noexcept : at_(make_position()), map_(std::move(map)) {}
+    iterator(std::in_place_t, auto make_position, Map map) noexcept
+        : at_(make_position()), map_(std::move(map)) {}
 
     reference operator*() const noexcept { return map_(at_); }
     iterator& operator++() noexcept {
@@ -53,13 +55,13 @@ class mapped_walk {
   mapped_walk(Walk walk, Map map) noexcept : walk_(std::move(walk)), map_(std::move(map)) {}
 
   iterator begin() const& noexcept {
-    return {[this] { return walk_.begin(); }, map_};
+    return {std::in_place, [this] { return walk_.begin(); }, map_};
   }
   iterator begin() const&&
     requires(!requires { std::declval<Walk>().begin(); })
   = delete;  // store the plan in a variable first
   iterator end() const noexcept {
-    return {[this] { return walk_.end(); }, {}};
+    return {std::in_place, [this] { return walk_.end(); }, {}};
   }
   Walk const& unmapped() const noexcept { return walk_; }
   bool empty() const noexcept { return walk_.begin() == walk_.end(); }

@@ -33,11 +33,11 @@ struct node_removal {
 
 /// Finds the named nodes, in `scratch` of twice as many elements as there are nodes. The error is
 /// that of the first name that could not be removed on its own, with its index in `names`: a
-/// missing or repeated name (`unknown`); that of `check(index, nodes left)`; no node would be left
+/// missing or repeated name (`unknown`); that of `may_go(index, nodes left)`; no node would be left
 /// (`empty`).
-template <class Name, class Placement, class Check>
+template <class Name, class Placement, class MayGo>
 constexpr named_error find_removal(Placement const& from, auto const& names, bool may_empty,
-                                   Check check, std::uint32_t* scratch,
+                                   MayGo may_go, std::uint32_t* scratch,
                                    node_removal& found) noexcept {
   std::size_t const size = from.size();
   std::uint32_t* const moved_to = scratch;
@@ -48,7 +48,8 @@ constexpr named_error find_removal(Placement const& from, auto const& names, boo
     Name const name = as_name<Name>(given);
     std::uint32_t const index = from.index_of(name);
     if (index == no_node || moved_to[index] == no_node) return unknown_node(name, count);
-    if (auto const no = check(index, size - count); no.code != errc::ok) return at_place(no, count);
+    if (auto const no = may_go(index, size - count); no.code != errc::ok)
+      return at_place(no, count);
     if (count + 1 == size && !may_empty) return last_node(name, count);
     moved_to[gone[count++] = index] = no_node;
   }
