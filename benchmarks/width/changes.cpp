@@ -148,9 +148,10 @@ class rows {
     parts made;
     std::vector<bool> is_chosen(size_);
     for (std::size_t k = 0; k < count; ++k) {
-      // Never node 0, which may be the heavy one.
-      std::size_t const i =
-          of_.removes_only_the_last ? size_ - 1 - k : 1 + (k * 7907 % (size_ - 1));
+      // Node 0, which may be the heavy one, comes last.
+      std::size_t const i = of_.removes_only_the_last || k + 1 == size_
+                                ? size_ - 1 - k
+                                : 1 + (k * 7907 % (size_ - 1));
       is_chosen[i] = true;
       made.some.add(i, what_.form, size_);
       made.reweighted.add(i, all_.named[i].weight == 1 ? 2 : 1, std::string{all_.named[i].zone});

@@ -238,7 +238,10 @@ class rows {
   }
 
   void one_replica() {
-    per_key("owner_if", call::owner_if, "owner");
+    width::excuse returns_optional;
+    if (what_.name == "numbered_hash_ring")
+      returns_optional = {"with g++, returning an optional number adds about 10 ns"};
+    per_key("owner_if", call::owner_if, "owner", {1, spread::nodes}, 2, returns_optional);
     constexpr width::excuse counts{
         "it calls `owner`, and adds a few nanoseconds to count replicas"};
     constexpr synod::replication one{1, spread::nodes};

@@ -26,9 +26,7 @@ using width::excuse;
 using width::suite;
 using enum width::growth;
 
-constexpr excuse asks_system{
-    "the system judges a whole set of voters, once for most votes and never after the decision",
-    linear};
+constexpr excuse asks_system{"the system judges a whole set of voters at a time", linear};
 constexpr excuse beyond_the_stack{
     "above 64 members it takes several passes instead of a copy, since it may not allocate",
     quadratic};
@@ -130,7 +128,8 @@ void rows_of(suite& s, any_system& system, size_t n, excuse tally_known, excuse 
         {.operation = p.operation, .known = tally_known}, [&] { return system.begin_ballot(), 0; },
         [&](int) { return system.vote(p.order, yes); }, n);
   }
-  s.each({"tally now"}, 64, [&](size_t) { return system.now(); });
+  s.each({.operation = "tally now", .known = tally_known}, 64,
+         [&](size_t) { return system.now(); });
 
   auto const spread = listed(n, number_key);
   auto const lagging =
