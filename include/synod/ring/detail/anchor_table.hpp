@@ -145,8 +145,9 @@ class anchor_table {
   /// Becomes `now` with these buckets removed in order. They work, differ, and are not all that
   /// work. Returns false when out of memory.
   bool remove_from(anchor_table const& now, std::span<std::uint32_t const> gone) noexcept {
+    bool const is_whole = !now.anchored_ && now.working_ == now.count();
     std::uint32_t cut = 0;  // a whole table shrinks when it loses its last bucket
-    while (now.whole_ && cut < gone.size() && gone[cut] + cut + 1 == now.count()) ++cut;
+    while (is_whole && cut < gone.size() && gone[cut] + cut + 1 == now.count()) ++cut;
     if (!copy(now, now.count() - cut)) return false;
     working_ -= cut;
     for (std::uint32_t const bucket : gone.subspan(cut)) {
@@ -232,7 +233,6 @@ class anchor_table {
     prepare_draws();
   }
   void prepare_draws() noexcept {
-    whole_ = !anchored_ && working_ == count();
     sequential_ = true;
     for (std::uint32_t i = working_; i < count() && sequential_; ++i)
       sequential_ = buckets_[i].left == i;
@@ -246,7 +246,6 @@ class anchor_table {
   std::uint32_t direct_ = 0;  // a first draw below this is the index of the node
   jump_back_buckets first_draw_{1};
   bool anchored_ = false;
-  bool whole_ = false;  // no fixed capacity and none removed
   bool sequential_ = false;
 };
 
