@@ -81,8 +81,9 @@ class Tiers(unittest.TestCase):
     def test_every_benchmark_is_built(self):
         optional = re.findall(r"\^\(([\w|-]+)\)\$", text("scripts/bench.sh"))
         built = re.search(r"synod-bench-\{(.*)\}", text(".ci/release-check"))[1].split(",")
+        run_by_ci = re.findall(r"\./dev bench (\w+)", text(".ci/run"))
         # The others run the programs that the fault tests build.
-        self.assert_subset(set("|".join(optional).split("|")), {*built, "budgets", "cluster", "cost", "etcd", "overload"})
+        self.assert_subset(set("|".join(optional).split("|")), {*built, *run_by_ci, "budgets", "cluster", "etcd", "overload"})
 
     def test_cmake_reports_what_it_leaves_out_as_a_skip(self):
         messages = re.findall(r'message\(STATUS "(.*)', text("tests/**/CMakeLists.txt", "tests/*.cmake"))

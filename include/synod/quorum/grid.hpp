@@ -34,8 +34,8 @@ struct grid_shape {
   template <std::size_t Words>
   constexpr bool has_row(basic_voter_set<Words> const& set) const noexcept {
     for (std::size_t first = 0; first < size(); first += columns) {
-      for (std::size_t c = 0; (~window(set, first + c) & low_bits(columns - c)) == 0;) {
-        if ((c += 64) >= columns) return true;
+      for (std::size_t c = 0; (~window(set, first + c) & low_bits(columns - c)) == 0; c += 64) {
+        if (c + 64 >= columns) return true;
       }
     }
     return false;
