@@ -445,85 +445,13 @@ set(SYNOD_HEADERS
   synod/store/storage_check_options.hpp
   synod/store/storage_report.hpp
   # adapters that need no more than the system
-  synod/node/call_limits.hpp
-  synod/node/checked_options.hpp
-  synod/node/client_calls.hpp
-  synod/node/detail/access_requirement.hpp
-  synod/node/detail/call_adapter.hpp
-  synod/node/detail/call_catalog.hpp
-  synod/node/detail/cluster_choice.hpp
-  synod/node/detail/cluster_identity.hpp
-  synod/node/detail/database_thread.hpp
-  synod/node/detail/disk_executor.hpp
-  synod/node/detail/disk_holder.hpp
-  synod/node/detail/disk_outcome.hpp
-  synod/node/detail/disk_pipeline.hpp
-  synod/node/detail/disk_startup.hpp
-  synod/node/detail/memory_plan.hpp
-  synod/node/detail/memory_watch.hpp
-  synod/node/detail/plain/peer_access.hpp
-  synod/node/detail/plain/cluster_member.hpp
-  synod/node/detail/access_rules.hpp
-  synod/node/detail/admin_calls.hpp
-  synod/node/detail/admission.hpp
-  synod/node/detail/alarm_queue.hpp
-  synod/node/detail/node_driver.hpp
-  synod/node/detail/peer_links.hpp
-  synod/node/detail/plain/peer_table.hpp
-  synod/node/detail/plain/plain_identity.hpp
-  synod/node/detail/plain/service_client.hpp
-  synod/node/detail/plain/space_exchange.hpp
-  synod/node/detail/proposal_filter.hpp
-  synod/node/detail/plain/replica_group.hpp
-  synod/node/detail/plain/rule_guard.hpp
-  synod/node/detail/quota_pacer.hpp
-  synod/node/detail/read_barrier.hpp
-  synod/node/detail/request_table.hpp
-  synod/node/detail/saved_view.hpp
-  synod/node/detail/snapshot_buffer.hpp
-  synod/node/detail/snapshot_streams.hpp
-  synod/node/detail/snapshot_throttle.hpp
-  synod/node/detail/snapshot_worker.hpp
-  synod/node/detail/plain/recovery_gate.hpp
-  synod/node/detail/plain/sole_group.hpp
-  synod/node/detail/plain/stored_plan.hpp
-  synod/node/detail/plain/survivor_log.hpp
-  synod/node/detail/plain/survivor_plan.hpp
-  synod/node/node_list.hpp
-  synod/node/node_notes.hpp
-  synod/node/node_reports.hpp
-  synod/node/reconfiguration.hpp
-  synod/node/redial_pause.hpp
-  synod/node/replica_host_options.hpp
-  synod/node/report_once.hpp
-  synod/node/service_tuning.hpp
-  synod/service/protocol_agreement.hpp
   synod/service/reject_command.hpp
-  synod/service/required_versions.hpp
-  synod/service/version_announcer.hpp
   synod/wire/byte_buffer.hpp
-  synod/wire/detail/buffer_account.hpp
-  synod/wire/detail/handshake_queue.hpp
-  synod/wire/detail/peer_link.hpp
-  synod/wire/detail/link_lanes.hpp
-  synod/wire/detail/shared_checksum.hpp
-  synod/wire/detail/single_line.hpp
+  synod/wire/encryption.hpp
   synod/wire/peer_address.hpp
-  synod/wire/peer_frames.hpp
   synod/wire/peer_handler.hpp
-  synod/wire/detail/peer_hooks.hpp
   synod/wire/peer_hello.hpp
   synod/wire/peer_options.hpp
-  synod/node/detail/cluster_history.hpp
-  synod/node/detail/durable_marks.hpp
-  synod/node/detail/fence_error.hpp
-  synod/node/detail/frame_lanes.hpp
-  synod/node/detail/group_table.hpp
-  synod/node/detail/plain/history_claim.hpp
-  synod/node/detail/plain/history_guard.hpp
-  synod/node/detail/catch_up_watch.hpp
-  synod/node/detail/client_guard.hpp
-  synod/node/detail/client_port.hpp
   synod/adapters/detail/file_version.hpp
   synod/adapters/detail/backup_file.hpp
   synod/adapters/detail/directory_watch.hpp
@@ -539,42 +467,6 @@ set(SYNOD_HEADERS
   synod/machine/detail/byte_machine_hooks.hpp
   synod/machine/detail/disk_machine_hooks.hpp
   synod/machine/detail/machine_hooks.hpp
-  synod/node/detail/plain/backup_source.hpp
-  synod/node/detail/call_router.hpp
-  synod/node/detail/plain/client_table.hpp
-  synod/node/detail/plain/command_admission.hpp
-  synod/node/detail/commit_watch.hpp
-  synod/node/detail/disk_calls.hpp
-  synod/node/detail/disk_formats.hpp
-  synod/node/detail/disk_host.hpp
-  synod/node/detail/disk_loader.hpp
-  synod/node/detail/disk_state.hpp
-  synod/node/detail/disk_watch.hpp
-  synod/node/detail/disk_worker.hpp
-  synod/node/detail/guarded_database.hpp
-  synod/node/detail/alarm_filter.hpp
-  synod/node/detail/divergence_guard.hpp
-  synod/node/detail/rejection_ledger.hpp
-  synod/node/detail/rejection_tally.hpp
-  synod/node/detail/rejection_vote.hpp
-  synod/node/detail/plain/group_turn.hpp
-  synod/node/detail/plain/join_barrier.hpp
-  synod/node/detail/plain/member_peers.hpp
-  synod/node/detail/large_snapshots.hpp
-  synod/node/detail/leadership_yield.hpp
-  synod/node/detail/plain/member_registry.hpp
-  synod/node/detail/plain/member_table.hpp
-  synod/node/detail/node_budget.hpp
-  synod/node/detail/node_edit.hpp
-  synod/node/detail/node_probe.hpp
-  synod/node/detail/recovery_file.hpp
-  synod/node/detail/space_rules.hpp
-  synod/node/detail/state_check.hpp
-  synod/node/detail/state_check_formats.hpp
-  synod/node/detail/state_digest.hpp
-  synod/node/detail/state_hasher.hpp
-  synod/node/detail/state_tally.hpp
-  synod/node/detail/status_text.hpp
   synod/reflect/encoding_budget.hpp
   synod/replica/log_retention.hpp
   synod/service/detail/divergence_note.hpp
@@ -597,7 +489,6 @@ set(SYNOD_HEADERS
   synod/machine/detail/session_history.hpp
   synod/machine/era.hpp
   synod/machine/limit_visitor.hpp
-  synod/node/detail/initial_state_check.hpp
   synod/replica/detail/follower_reads.hpp
   synod/replica/detail/history_entries.hpp
   synod/replica/detail/handler_hooks.hpp
@@ -607,42 +498,25 @@ set(SYNOD_HEADERS
   synod/service/limits.hpp
   synod/service/load_metrics.hpp
   synod/machine/detail/known_version.hpp
-  synod/node/detail/plain/history_watch.hpp
-  synod/node/detail/hosted_group.hpp
   synod/machine/detail/execution.hpp
   synod/machine/detail/lease_table.ipp
   synod/machine/fallible.hpp
   synod/machine/lease_table.hpp
   synod/service/cancellation.hpp
   synod/service/detail/channel.hpp
-  synod/service/detail/degradation.hpp
   synod/service/detail/enrollment.hpp
   synod/service/detail/erased_machine.hpp
-  synod/service/detail/fill_from_backup.hpp
   synod/service/detail/forced_entries.hpp
   synod/service/detail/lease_keeper.hpp
   synod/service/detail/lease_keeper.ipp
   synod/service/detail/lease.ipp
-  synod/service/detail/local_nodes.hpp
-  synod/service/detail/local_nodes.ipp
   synod/service/detail/metrics_writer.hpp
   synod/service/detail/node_metrics.hpp
-  synod/service/detail/outstanding/attempt_table.hpp
-  synod/service/detail/outstanding/call_expiry.hpp
-  synod/service/detail/outstanding/call_receiver.hpp
-  synod/service/detail/outstanding/call_sender.hpp
-  synod/service/detail/outstanding/open_calls.hpp
-  synod/service/detail/outstanding/send_pacing.hpp
-  synod/service/detail/outstanding/send_queues.hpp
-  synod/service/detail/outstanding/slot_table.hpp
   synod/service/detail/recovery_notes.hpp
   synod/service/detail/rejected_commands.hpp
   synod/service/detail/scheduler.hpp
-  synod/service/detail/send_window.hpp
   synod/service/detail/service_error.hpp
   synod/service/detail/status_report.hpp
-  synod/service/detail/virtual_client.hpp
-  synod/service/detail/wide_log.hpp
   synod/service/lease.hpp
   synod/service/leased.hpp
   synod/service/operation.hpp
@@ -727,11 +601,6 @@ set(SYNOD_HEADERS
   synod/coordination/transaction.hpp
   synod/coordination/watcher.hpp
   synod/machine/page.hpp
-  synod/node/detail/adopt_founders.hpp
-  synod/node/detail/plain/probation.hpp
-  synod/node/detail/plain/querying_member.hpp
-  synod/node/detail/plain/quorum_hasher.hpp
-  synod/node/detail/remote_client.hpp
   synod/reflect/chunk_writer.hpp
   synod/replica/detail/commit_notices.hpp
   synod/replica/detail/flow_queues.hpp
@@ -749,136 +618,20 @@ set(SYNOD_HEADERS
   synod/replica/detail/wake_scopes.hpp
   synod/replica/detail/write_path.hpp
   synod/service/detail/narrow_reads.hpp
-  synod/service/detail/parked_queries.hpp
   synod/service/pages.hpp
   synod/sim/detail/trace_records.hpp
   synod/sim/detail/wake_oracle.hpp
   synod/adapters/files/sharded_backup.hpp
   synod/adapters/files/shared_log.hpp
-  synod/shard/cluster_status.hpp
-  synod/shard/detail/calls/admin_requests.hpp
-  synod/shard/detail/backup/backup_records.hpp
-  synod/shard/detail/node/bootstrap_replicas.hpp
-  synod/shard/detail/calls/call_keys.hpp
-  synod/shard/detail/calls/call_observer.hpp
-  synod/shard/detail/node/checked_options.hpp
-  synod/shard/detail/machine/request_adapter.hpp
-  synod/shard/detail/network/shard_access.hpp
-  synod/shard/detail/network/shard_clients.hpp
-  synod/shard/detail/node/cluster_health.hpp
-  synod/shard/detail/transactions/commit_protocol.hpp
-  synod/shard/detail/transactions/key_names.hpp
-  synod/shard/detail/map/control_plane.hpp
-  synod/shard/detail/map/control_task.hpp
-  synod/shard/detail/node/disk_ledger.hpp
-  synod/shard/detail/node/frozen_states.hpp
-  synod/shard/detail/calls/gather.hpp
-  synod/shard/detail/calls/node_view.hpp
-  synod/node/detail/group_compactor.hpp
-  synod/node/detail/group_host.hpp
-  synod/shard/detail/node/group_core.hpp
-  synod/shard/detail/node/replica_settings.hpp
-  synod/shard/detail/node/shard_host.hpp
-  synod/shard/detail/machine/group_machine.hpp
-  synod/shard/detail/node/group_messages.hpp
-  synod/shard/detail/node/group_reports.hpp
-  synod/node/detail/group_space.hpp
-  synod/shard/detail/machine/group_state.hpp
-  synod/shard/detail/group_storage.hpp
-  synod/node/detail/group_timers.hpp
-  synod/shard/detail/node/host_port.hpp
-  synod/shard/detail/node/id_claim.hpp
-  synod/shard/detail/node/shard_replica.hpp
-  synod/shard/detail/ids.hpp
-  synod/shard/detail/backup/image_server.hpp
-  synod/shard/detail/backup/image_transfer.hpp
-  synod/shard/detail/map/leader_balancer.hpp
-  synod/shard/detail/transactions/lock_index.hpp
-  synod/shard/detail/node/machine_agreement.hpp
-  synod/shard/detail/machine/machine_program.hpp
-  synod/shard/detail/map/map_editor.hpp
-  synod/shard/detail/map/map_follower.hpp
-  synod/shard/detail/network/mesh_frames.hpp
-  synod/shard/detail/network/mesh_link.hpp
-  synod/shard/detail/map/metadata_calls.hpp
-  synod/shard/detail/map/metadata_state.hpp
-  synod/shard/detail/network/network_ports.hpp
-  synod/shard/detail/node/node_health.hpp
-  synod/shard/detail/node/node_identity.hpp
-  synod/shard/detail/node/node_list.hpp
-  synod/shard/detail/network/node_mesh.hpp
-  synod/shard/detail/network/node_network.hpp
-  synod/shard/detail/node/node_records.hpp
-  synod/shard/detail/node/node_views.hpp
-  synod/shard/detail/node/operator_queries.hpp
-  synod/shard/detail/map/placement.hpp
-  synod/shard/detail/map/rebalancer.hpp
-  synod/shard/detail/calls/shard_client.hpp
-  synod/shard/detail/map/replica_mover.hpp
-  synod/shard/detail/network/request_server.hpp
-  synod/shard/detail/network/recovery_exchange.hpp
-  synod/shard/detail/transactions/resolver.hpp
-  synod/shard/detail/node/running_node.hpp
-  synod/shard/detail/transactions/running_transaction.hpp
-  synod/shard/detail/calls/shard_calls.hpp
-  synod/shard/detail/calls/shard_key.hpp
-  synod/shard/detail/calls/shard_limits.hpp
-  synod/shard/detail/machine/shard_machine.hpp
-  synod/shard/detail/map/shard_map.hpp
-  synod/shard/detail/node/shard_node.hpp
-  synod/shard/detail/calls/shard_route.hpp
-  synod/shard/detail/calls/shard_router.hpp
-  synod/shard/detail/transactions/shard_state.hpp
-  synod/shard/detail/store/shard_store.hpp
-  synod/shard/detail/calls/shard_target.hpp
-  synod/shard/detail/calls/transaction_review.hpp
-  synod/shard/detail/node/shard_workers.hpp
-  synod/shard/detail/machine/shard_versions.hpp
-  synod/shard/detail/node/sharded_identity.hpp
-  synod/shard/detail/node/snapshot_transfers.hpp
-  synod/shard/detail/node/stored_identity.hpp
-  synod/shard/detail/store/store_link.hpp
-  synod/shard/detail/store/store_locks.hpp
-  synod/shard/detail/store/store_scan.hpp
-  synod/shard/detail/store/store_transaction.hpp
-  synod/shard/detail/transactions/transaction_hooks.hpp
-  synod/shard/detail/transactions/transaction_checks.hpp
-  synod/shard/detail/transactions/transaction_messages.hpp
-  synod/shard/detail/transactions/transaction_runner.hpp
-  synod/shard/detail/transactions/transaction_table.hpp
-  synod/shard/detail/transactions/typed_participants.hpp
-  synod/shard/detail/machine/typed_shard.hpp
-  synod/shard/detail/node/version_proposer.hpp
-  synod/shard/detail/recovery/recovery_records.hpp
-  synod/shard/detail/recovery/recovery_files.hpp
-  synod/shard/detail/recovery/recovery_state.hpp
-  synod/shard/detail/recovery/recovery_agreement.hpp
-  synod/shard/detail/recovery/collect_report.hpp
-  synod/shard/detail/recovery/execute_plan.hpp
-  synod/shard/detail/recovery/plan_recovery.hpp
-  synod/shard/detail/recovery/survivor_census.hpp
-  synod/shard/detail/recovery/transaction_audit.hpp
-  synod/shard/detail/recovery/begin_recovery.hpp
-  synod/shard/detail/replay/schemaless_shard.hpp
-  synod/shard/detail/replay/first_signature.hpp
-  synod/shard/detail/replay/captured_image.hpp
-  synod/shard/detail/replay/unplanned_recovery.hpp
-  synod/shard/log/file_device.hpp
-  synod/shard/log/group_contents.hpp
-  synod/shard/log/group_log.hpp
-  synod/shard/log/log_device.hpp
-  synod/shard/log/log_format.hpp
-  synod/shard/log/log_replay.hpp
-  synod/shard/log/log_stream.hpp
-  synod/shard/log/memory_storage.hpp
-  synod/shard/log/shared_storage.hpp
-  synod/shard/metrics.hpp
-  synod/shard/options.hpp
+  synod/service/cluster_status.hpp
+  synod/service/sharded_metrics.hpp
+  synod/service/sharded_options.hpp
   synod/shard/service_status.hpp
   synod/shard/shard_admin.hpp
   synod/shard/sharded.hpp
   synod/shard/store.hpp
   synod/shard/transaction.hpp
+  synod/service/transaction_types.hpp
   synod/sharded_cluster.hpp
   synod/sim/detail/shard_hosts.hpp
   synod/sim/detail/shard_process.hpp
@@ -956,25 +709,20 @@ set(SYNOD_HEADERS
   synod/replica/waiting_list.hpp
   # service
   synod/service/any_log.hpp
-  synod/service/any_typed_machine.hpp
   synod/service/byte_calls.hpp
-  synod/service/call_orders.hpp
   synod/service/call_target.hpp
   synod/service/call_type.hpp
   synod/service/event_watch.hpp
   synod/service/exactly_once_client.hpp
   synod/service/future.hpp
   synod/service/go_on_alone.hpp
-  synod/service/local_cluster.hpp
   synod/service/member_status.hpp
   synod/service/memory_disk.hpp
   synod/service/metrics.hpp
   synod/service/outstanding_call.hpp
-  synod/service/outstanding_calls.hpp
   synod/service/raft_on_any_log.hpp
   synod/service/replicated.hpp
   synod/service/service_options.hpp
-  synod/service/session_pool.hpp
   # check
   synod/check/detail/lookahead.hpp
   synod/check/detail/model_hooks.hpp
@@ -1036,6 +784,260 @@ set(SYNOD_HEADERS
   synod/detail/library/coordination_rules.ipp
   synod/detail/library/coordination_state.ipp
   synod/detail/library/local_cluster.ipp
+  # runtime
+  synod/runtime/calls/any_typed_machine.hpp
+  synod/runtime/calls/call_adapter.hpp
+  synod/runtime/calls/call_catalog.hpp
+  synod/runtime/calls/call_limits.hpp
+  synod/runtime/calls/call_orders.hpp
+  synod/runtime/calls/call_router.hpp
+  synod/runtime/calls/client_calls.hpp
+  synod/runtime/calls/outstanding/attempt_table.hpp
+  synod/runtime/calls/outstanding/call_expiry.hpp
+  synod/runtime/calls/outstanding/call_receiver.hpp
+  synod/runtime/calls/outstanding/call_sender.hpp
+  synod/runtime/calls/outstanding/open_calls.hpp
+  synod/runtime/calls/outstanding/send_pacing.hpp
+  synod/runtime/calls/outstanding/send_queues.hpp
+  synod/runtime/calls/outstanding/slot_table.hpp
+  synod/runtime/calls/outstanding_calls.hpp
+  synod/runtime/calls/parked_queries.hpp
+  synod/runtime/calls/proposal_filter.hpp
+  synod/runtime/calls/read_barrier.hpp
+  synod/runtime/calls/send_window.hpp
+  synod/runtime/calls/session_pool.hpp
+  synod/runtime/calls/virtual_client.hpp
+  synod/runtime/disk/database_thread.hpp
+  synod/runtime/disk/disk_calls.hpp
+  synod/runtime/disk/disk_executor.hpp
+  synod/runtime/disk/disk_formats.hpp
+  synod/runtime/disk/disk_holder.hpp
+  synod/runtime/disk/disk_host.hpp
+  synod/runtime/disk/disk_loader.hpp
+  synod/runtime/disk/disk_outcome.hpp
+  synod/runtime/disk/disk_pipeline.hpp
+  synod/runtime/disk/disk_startup.hpp
+  synod/runtime/disk/disk_worker.hpp
+  synod/runtime/disk/guarded_database.hpp
+  synod/runtime/node/access_requirement.hpp
+  synod/runtime/node/access_rules.hpp
+  synod/runtime/node/admin_calls.hpp
+  synod/runtime/node/admission.hpp
+  synod/runtime/node/adopt_founders.hpp
+  synod/runtime/node/alarm_filter.hpp
+  synod/runtime/node/alarm_queue.hpp
+  synod/runtime/node/catch_up_watch.hpp
+  synod/runtime/node/checked_options.hpp
+  synod/runtime/node/client_guard.hpp
+  synod/runtime/node/client_port.hpp
+  synod/runtime/node/cluster_choice.hpp
+  synod/runtime/node/cluster_history.hpp
+  synod/runtime/node/cluster_identity.hpp
+  synod/runtime/node/commit_watch.hpp
+  synod/runtime/node/degradation.hpp
+  synod/runtime/node/disk_state.hpp
+  synod/runtime/node/disk_watch.hpp
+  synod/runtime/node/divergence_guard.hpp
+  synod/runtime/node/durable_marks.hpp
+  synod/runtime/node/fence_error.hpp
+  synod/runtime/node/group_compactor.hpp
+  synod/runtime/node/group_host.hpp
+  synod/runtime/node/group_space.hpp
+  synod/runtime/node/group_table.hpp
+  synod/runtime/node/group_timers.hpp
+  synod/runtime/node/hosted_group.hpp
+  synod/runtime/node/initial_state_check.hpp
+  synod/runtime/node/large_snapshots.hpp
+  synod/runtime/node/leadership_yield.hpp
+  synod/runtime/node/memory_plan.hpp
+  synod/runtime/node/memory_watch.hpp
+  synod/runtime/node/node_budget.hpp
+  synod/runtime/node/node_driver.hpp
+  synod/runtime/node/node_edit.hpp
+  synod/runtime/node/node_list.hpp
+  synod/runtime/node/node_notes.hpp
+  synod/runtime/node/node_probe.hpp
+  synod/runtime/node/node_reports.hpp
+  synod/runtime/node/peer_links.hpp
+  synod/runtime/node/quota_pacer.hpp
+  synod/runtime/node/recovery_file.hpp
+  synod/runtime/node/rejection_ledger.hpp
+  synod/runtime/node/rejection_tally.hpp
+  synod/runtime/node/rejection_vote.hpp
+  synod/runtime/node/remote_client.hpp
+  synod/runtime/node/report_once.hpp
+  synod/runtime/node/request_table.hpp
+  synod/runtime/node/saved_view.hpp
+  synod/runtime/node/snapshot_buffer.hpp
+  synod/runtime/node/snapshot_streams.hpp
+  synod/runtime/node/snapshot_throttle.hpp
+  synod/runtime/node/snapshot_worker.hpp
+  synod/runtime/node/space_rules.hpp
+  synod/runtime/node/state_check.hpp
+  synod/runtime/node/state_check_formats.hpp
+  synod/runtime/node/state_digest.hpp
+  synod/runtime/node/state_hasher.hpp
+  synod/runtime/node/state_tally.hpp
+  synod/runtime/node/status_text.hpp
+  synod/runtime/plain/backup_source.hpp
+  synod/runtime/plain/client_table.hpp
+  synod/runtime/plain/cluster_member.hpp
+  synod/runtime/plain/command_admission.hpp
+  synod/runtime/plain/fill_from_backup.hpp
+  synod/runtime/plain/group_turn.hpp
+  synod/runtime/plain/history_claim.hpp
+  synod/runtime/plain/history_guard.hpp
+  synod/runtime/plain/history_watch.hpp
+  synod/runtime/plain/join_barrier.hpp
+  synod/runtime/plain/local_nodes.hpp
+  synod/runtime/plain/local_nodes.ipp
+  synod/runtime/plain/member_peers.hpp
+  synod/runtime/plain/member_registry.hpp
+  synod/runtime/plain/member_table.hpp
+  synod/runtime/plain/peer_access.hpp
+  synod/runtime/plain/peer_table.hpp
+  synod/runtime/plain/plain_identity.hpp
+  synod/runtime/plain/probation.hpp
+  synod/runtime/plain/protocol_agreement.hpp
+  synod/runtime/plain/querying_member.hpp
+  synod/runtime/plain/quorum_hasher.hpp
+  synod/runtime/plain/reconfiguration.hpp
+  synod/runtime/plain/recovery_gate.hpp
+  synod/runtime/plain/replica_group.hpp
+  synod/runtime/plain/replica_host_options.hpp
+  synod/runtime/plain/required_versions.hpp
+  synod/runtime/plain/rule_guard.hpp
+  synod/runtime/plain/service_client.hpp
+  synod/runtime/plain/service_tuning.hpp
+  synod/runtime/plain/sole_group.hpp
+  synod/runtime/plain/space_exchange.hpp
+  synod/runtime/plain/stored_plan.hpp
+  synod/runtime/plain/survivor_log.hpp
+  synod/runtime/plain/survivor_plan.hpp
+  synod/runtime/plain/version_announcer.hpp
+  synod/runtime/plain/wide_log.hpp
+  synod/runtime/shard/backup/backup_records.hpp
+  synod/runtime/shard/backup/image_transfer.hpp
+  synod/runtime/shard/base/call_keys.hpp
+  synod/runtime/shard/base/checked_options.hpp
+  synod/runtime/shard/base/cluster_health.hpp
+  synod/runtime/shard/base/frozen_states.hpp
+  synod/runtime/shard/base/group_state.hpp
+  synod/runtime/shard/base/group_storage.hpp
+  synod/runtime/shard/base/ids.hpp
+  synod/runtime/shard/base/machine_program.hpp
+  synod/runtime/shard/base/node_list.hpp
+  synod/runtime/shard/base/node_view.hpp
+  synod/runtime/shard/base/node_views.hpp
+  synod/runtime/shard/base/placement.hpp
+  synod/runtime/shard/base/shard_calls.hpp
+  synod/runtime/shard/base/shard_key.hpp
+  synod/runtime/shard/base/shard_map.hpp
+  synod/runtime/shard/base/transaction_messages.hpp
+  synod/runtime/shard/calls/admin_requests.hpp
+  synod/runtime/shard/calls/gather.hpp
+  synod/runtime/shard/calls/shard_client.hpp
+  synod/runtime/shard/calls/shard_limits.hpp
+  synod/runtime/shard/calls/shard_route.hpp
+  synod/runtime/shard/calls/shard_router.hpp
+  synod/runtime/shard/calls/shard_target.hpp
+  synod/runtime/shard/calls/transaction_review.hpp
+  synod/runtime/shard/log/bootstrap_replicas.hpp
+  synod/runtime/shard/log/file_device.hpp
+  synod/runtime/shard/log/group_contents.hpp
+  synod/runtime/shard/log/group_log.hpp
+  synod/runtime/shard/log/log_device.hpp
+  synod/runtime/shard/log/log_format.hpp
+  synod/runtime/shard/log/log_replay.hpp
+  synod/runtime/shard/log/log_stream.hpp
+  synod/runtime/shard/log/memory_storage.hpp
+  synod/runtime/shard/log/node_records.hpp
+  synod/runtime/shard/log/shared_storage.hpp
+  synod/runtime/shard/machine/group_machine.hpp
+  synod/runtime/shard/machine/lock_index.hpp
+  synod/runtime/shard/machine/replay/captured_image.hpp
+  synod/runtime/shard/machine/replay/first_signature.hpp
+  synod/runtime/shard/machine/replay/schemaless_shard.hpp
+  synod/runtime/shard/machine/request_adapter.hpp
+  synod/runtime/shard/machine/shard_machine.hpp
+  synod/runtime/shard/machine/shard_state.hpp
+  synod/runtime/shard/machine/shard_versions.hpp
+  synod/runtime/shard/machine/transaction_checks.hpp
+  synod/runtime/shard/machine/transaction_hooks.hpp
+  synod/runtime/shard/machine/transaction_table.hpp
+  synod/runtime/shard/machine/typed_shard.hpp
+  synod/runtime/shard/map/control_plane.hpp
+  synod/runtime/shard/map/control_task.hpp
+  synod/runtime/shard/map/id_claim.hpp
+  synod/runtime/shard/map/leader_balancer.hpp
+  synod/runtime/shard/map/map_editor.hpp
+  synod/runtime/shard/map/map_follower.hpp
+  synod/runtime/shard/map/metadata_calls.hpp
+  synod/runtime/shard/map/metadata_state.hpp
+  synod/runtime/shard/map/rebalancer.hpp
+  synod/runtime/shard/map/replay/unplanned_recovery.hpp
+  synod/runtime/shard/map/replica_mover.hpp
+  synod/runtime/shard/network/machine_agreement.hpp
+  synod/runtime/shard/network/node_identity.hpp
+  synod/runtime/shard/network/node_mesh.hpp
+  synod/runtime/shard/network/node_network.hpp
+  synod/runtime/shard/network/recovery_exchange.hpp
+  synod/runtime/shard/network/request_server.hpp
+  synod/runtime/shard/network/shard_access.hpp
+  synod/runtime/shard/network/shard_clients.hpp
+  synod/runtime/shard/network/sharded_identity.hpp
+  synod/runtime/shard/node/group_core.hpp
+  synod/runtime/shard/node/group_messages.hpp
+  synod/runtime/shard/node/group_reports.hpp
+  synod/runtime/shard/node/host_port.hpp
+  synod/runtime/shard/node/image_server.hpp
+  synod/runtime/shard/node/node_health.hpp
+  synod/runtime/shard/node/operator_queries.hpp
+  synod/runtime/shard/node/replica_settings.hpp
+  synod/runtime/shard/node/running_node.hpp
+  synod/runtime/shard/node/shard_host.hpp
+  synod/runtime/shard/node/shard_node.hpp
+  synod/runtime/shard/node/shard_replica.hpp
+  synod/runtime/shard/node/shard_workers.hpp
+  synod/runtime/shard/node/snapshot_transfers.hpp
+  synod/runtime/shard/node/version_proposer.hpp
+  synod/runtime/shard/protocol/disk_ledger.hpp
+  synod/runtime/shard/protocol/mesh_frames.hpp
+  synod/runtime/shard/protocol/mesh_link.hpp
+  synod/runtime/shard/protocol/network_ports.hpp
+  synod/runtime/shard/protocol/stored_identity.hpp
+  synod/runtime/shard/recovery/begin_recovery.hpp
+  synod/runtime/shard/recovery/collect_report.hpp
+  synod/runtime/shard/recovery/execute_plan.hpp
+  synod/runtime/shard/recovery/plan_recovery.hpp
+  synod/runtime/shard/recovery/recovery_agreement.hpp
+  synod/runtime/shard/recovery/recovery_files.hpp
+  synod/runtime/shard/recovery/recovery_records.hpp
+  synod/runtime/shard/recovery/recovery_state.hpp
+  synod/runtime/shard/recovery/survivor_census.hpp
+  synod/runtime/shard/recovery/transaction_audit.hpp
+  synod/runtime/shard/store/shard_store.hpp
+  synod/runtime/shard/store/store_link.hpp
+  synod/runtime/shard/store/store_locks.hpp
+  synod/runtime/shard/store/store_scan.hpp
+  synod/runtime/shard/store/store_transaction.hpp
+  synod/runtime/shard/transactions/call_observer.hpp
+  synod/runtime/shard/transactions/commit_protocol.hpp
+  synod/runtime/shard/transactions/key_names.hpp
+  synod/runtime/shard/transactions/resolver.hpp
+  synod/runtime/shard/transactions/running_transaction.hpp
+  synod/runtime/shard/transactions/transaction_runner.hpp
+  synod/runtime/shard/transactions/typed_participants.hpp
+  synod/runtime/wire/buffer_account.hpp
+  synod/runtime/wire/frame_lanes.hpp
+  synod/runtime/wire/handshake_queue.hpp
+  synod/runtime/wire/link_lanes.hpp
+  synod/runtime/wire/peer_frames.hpp
+  synod/runtime/wire/peer_hooks.hpp
+  synod/runtime/wire/peer_link.hpp
+  synod/runtime/wire/redial_pause.hpp
+  synod/runtime/wire/shared_checksum.hpp
+  synod/runtime/wire/single_line.hpp
 )
 
 # synod::ranges: what needs range-v3
@@ -1080,60 +1082,19 @@ set(SYNOD_ASIO_HEADERS
   synod/adapters/asio/call_host.hpp
   synod/adapters/asio/client_connections.hpp
   synod/adapters/asio/client_host.hpp
-  synod/adapters/asio/detail/loopback_check.hpp
-  synod/adapters/asio/detail/any_handler.hpp
-  synod/adapters/asio/detail/admin_backend.hpp
-  synod/adapters/asio/detail/blocked_signals.hpp
-  synod/adapters/asio/detail/certificate_watch.hpp
-  synod/adapters/asio/detail/handshake_service.hpp
-  synod/adapters/asio/detail/heap_trimmer.hpp
-  synod/adapters/asio/detail/host_runner.hpp
-  synod/adapters/asio/detail/host_runner.ipp
-  synod/adapters/asio/detail/loop_host.hpp
-  synod/adapters/asio/detail/loop_host.ipp
-  synod/adapters/asio/detail/name_lookup.hpp
-  synod/adapters/asio/detail/node_shell.hpp
-  synod/adapters/asio/detail/offline_recovery.hpp
-  synod/adapters/asio/detail/peer_acceptor.hpp
-  synod/adapters/asio/detail/peer_connection.hpp
-  synod/adapters/asio/detail/peer_dialer.hpp
   synod/adapters/asio/detail/plain_admin.hpp
   synod/adapters/asio/detail/running_call.hpp
   synod/adapters/asio/detail/sharded_admin.hpp
-  synod/adapters/asio/detail/sockets.hpp
-  synod/adapters/asio/detail/startup_pages.hpp
-  synod/adapters/asio/detail/status_http.hpp
-  synod/adapters/asio/detail/tcp_connector.hpp
-  synod/adapters/asio/detail/thread_background.hpp
-  synod/adapters/asio/detail/watch_forks.hpp
-  synod/adapters/asio/detail/node_runner.hpp
-  synod/adapters/asio/detail/tcp_network.hpp
-  synod/adapters/asio/detail/background_hasher.hpp
-  synod/adapters/asio/detail/backup_runner.hpp
-  synod/adapters/asio/detail/backup_taker.hpp
-  synod/adapters/asio/detail/loop_bridge.hpp
-  synod/adapters/asio/detail/loop_scheduler.hpp
-  synod/adapters/asio/detail/loop_scheduler.ipp
-  synod/adapters/asio/detail/background_worker.hpp
-  synod/adapters/asio/detail/backup_download.hpp
-  synod/adapters/asio/detail/sharded_client_host.hpp
-  synod/adapters/asio/detail/sharded_host.hpp
-  synod/adapters/asio/detail/sharded_node_host.hpp
   synod/sharded_client.hpp
   synod/sharded_implementation.hpp
   synod/sharded_service.hpp
-  synod/adapters/asio/detail/client_loop.hpp
-  synod/adapters/asio/detail/forked_child.hpp
   synod/adapters/asio/detail/call_host.ipp
   synod/adapters/asio/detail/host_definitions.ipp
-  synod/adapters/asio/encryption.hpp
   synod/adapters/asio/recover.hpp
   synod/adapters/asio/replica_host.hpp
   synod/adapters/asio/running_host.hpp
   synod/adapters/asio/service_host.hpp
   synod/adapters/asio/service_node.hpp
-  synod/adapters/asio/snapshot_saver.hpp
-  synod/adapters/asio/status_pages.hpp
   synod/adapters/backend_tls.hpp
   synod/adapters/conformance/backend_report.hpp
   synod/adapters/conformance/detail/handle_checks.hpp
@@ -1161,6 +1122,47 @@ set(SYNOD_ASIO_HEADERS
   synod/detail/library/sharded.ipp
   synod/backend.hpp
   synod/check_backend.hpp
+  # runtime
+  synod/runtime/asio/admin_backend.hpp
+  synod/runtime/asio/any_handler.hpp
+  synod/runtime/asio/background_hasher.hpp
+  synod/runtime/asio/background_worker.hpp
+  synod/runtime/asio/backup_download.hpp
+  synod/runtime/asio/backup_runner.hpp
+  synod/runtime/asio/backup_taker.hpp
+  synod/runtime/asio/blocked_signals.hpp
+  synod/runtime/asio/certificate_watch.hpp
+  synod/runtime/asio/client_loop.hpp
+  synod/runtime/asio/forked_child.hpp
+  synod/runtime/asio/handshake_service.hpp
+  synod/runtime/asio/heap_trimmer.hpp
+  synod/runtime/asio/host_runner.hpp
+  synod/runtime/asio/host_runner.ipp
+  synod/runtime/asio/loop_bridge.hpp
+  synod/runtime/asio/loop_host.hpp
+  synod/runtime/asio/loop_host.ipp
+  synod/runtime/asio/loop_scheduler.hpp
+  synod/runtime/asio/loop_scheduler.ipp
+  synod/runtime/asio/loopback_check.hpp
+  synod/runtime/asio/name_lookup.hpp
+  synod/runtime/asio/node_runner.hpp
+  synod/runtime/asio/node_shell.hpp
+  synod/runtime/asio/offline_recovery.hpp
+  synod/runtime/asio/peer_acceptor.hpp
+  synod/runtime/asio/peer_connection.hpp
+  synod/runtime/asio/peer_dialer.hpp
+  synod/runtime/asio/sharded_client_host.hpp
+  synod/runtime/asio/sharded_host.hpp
+  synod/runtime/asio/sharded_node_host.hpp
+  synod/runtime/asio/snapshot_saver.hpp
+  synod/runtime/asio/sockets.hpp
+  synod/runtime/asio/startup_pages.hpp
+  synod/runtime/asio/status_http.hpp
+  synod/runtime/asio/status_pages.hpp
+  synod/runtime/asio/tcp_connector.hpp
+  synod/runtime/asio/tcp_network.hpp
+  synod/runtime/asio/thread_background.hpp
+  synod/runtime/asio/watch_forks.hpp
 )
 
 # synod::tls: what needs OpenSSL

@@ -61,29 +61,44 @@ lint_headers() { # cmake/synod-headers.cmake names exactly the headers of the tr
     <(cd include && find synod -type f | LC_ALL=C sort)
 }
 
-lint_layers() { # a folder includes only those of the layers before its own (docs/request-path.md)
-  local layers=(base 'hash resilience' reflect 'check quorum ring' 'balance consensus' 'machine raft store'
-    'paxos replica zab' 'caspaxos election net' 'service wire' node coordination shard 'adapters sim' detail)
-  local below=' ' layer folder failed=0
-  for layer in "${layers[@]}"; do
-    for folder in $layer; do
-      if grep -rnP "^#include \"synod/(?!(${below// /|}$folder)/)\w+/" "include/synod/$folder"; then failed=1; fi
-    done
-    below+="$layer "
-  done
-  for folder in include/synod/*/; do
-    folder=$(basename "$folder")
-    if [[ $below != *" $folder "* ]]; then echo "include/synod/$folder is in no layer" && failed=1; fi
-  done
-  # What both kinds of service share, and the sharded one, know nothing of the plain one.
-  if grep -rn '^#include "synod/node/detail/plain/' include/synod/node/detail/*pp include/synod/shard; then failed=1; fi
-  if [[ $failed -ne 0 ]]; then echo "lint: these break the order of the layers"; fi
-  return $failed
+lint_layers() { # a folder includes only itself and those of earlier layers (docs/architecture.md)
+  # A header belongs to the longest path that matches it; paths joined by + count as one folder.
+  # The headers directly in include/synod are in no layer.
+  local layers=(base 'hash resilience' reflect 'check quorum ring' 'balance consensus' raft 'paxos zab'
+    'machine store' replica 'caspaxos election net'
+    'service wire' coordination 'runtime/calls runtime/wire' runtime/node runtime/disk
+    runtime/shard/base 'runtime/shard/log runtime/shard/machine runtime/shard/protocol'
+    'runtime/shard/map runtime/shard/transactions' 'runtime/shard/calls runtime/shard/recovery'
+    'runtime/shard/backup runtime/shard/network runtime/shard/store' runtime/shard/node
+    runtime/plain shard adapters/files+adapters/detail+adapters/random_bits.hpp runtime/asio
+    'adapters+adapters/detail/lock_engine sim' detail)
+  # shellcheck disable=SC2016 # the program is awk's
+  (cd include/synod && find . -mindepth 2 -type f -printf '%P\n' | LC_ALL=C sort | xargs awk -v layers="$(IFS=, && echo "${layers[*]}")" '
+    function folder_of(path) {
+      while (!(path in folder) && sub("/[^/]*$", "", path)) {}
+      return path in folder ? folder[path] : ""
+    }
+    function complain(text) { print "lint: include/synod/" FILENAME text; failed = 1 }
+    BEGIN {
+      for (i = split(layers, layer, ","); i > 0; --i)
+        for (j = split(layer[i], folders, " "); j > 0; --j)
+          for (k = split(folders[j], paths, "+"); k > 0; --k) { folder[paths[k]] = paths[1]; rank[paths[1]] = i }
+    }
+    FNR == 1 { own = folder_of(FILENAME); if (!(own in rank)) complain(" is in no layer") }
+    /^#include "synod\/[a-z_]+\// && own in rank {
+      split($0, quoted, "\"")
+      other = folder_of(substr(quoted[2], length("synod/") + 1))
+      if (other != own && other in rank && rank[other] >= rank[own]) complain(":" FNR ": " other " is not below " own)
+    }
+    END { exit failed }')
 }
 
 lint_public_paths() { # the manual names each one added since 0.2.0
   local path failed=0
-  for path in $(files 'include/*.hpp' | grep -v /detail/ | grep -vxF -- "$(git ls-tree -r --name-only 1a226ec5 include)"); do
+  # These hold public names that the runtime needs below it. Users get them through other headers.
+  local indirect='/(service/(cluster_status|sharded_metrics|sharded_options|transaction_types)|wire/encryption)\.hpp'
+  for path in $(files 'include/*.hpp' | grep -vE "/(detail|runtime)/|$indirect" |
+    grep -vxF -- "$(git ls-tree -r --name-only 1a226ec5 include)"); do
     if ! grep -qF "${path#include/}" docs/*.md; then
       echo "lint: the manual does not name ${path#include/}; document it, or move it into detail/" && failed=1
     fi

@@ -14,8 +14,8 @@
 #include <variant>
 #include "apps/coordinator/call_classes.hpp"
 #include "apps/coordinator/permissions.hpp"
-#include "synod/node/detail/admin_calls.hpp"
-#include "synod/node/detail/client_port.hpp"
+#include "synod/runtime/node/admin_calls.hpp"
+#include "synod/runtime/node/client_port.hpp"
 
 namespace synod_coordinator {
 

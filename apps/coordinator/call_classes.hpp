@@ -13,7 +13,7 @@
 #include <vector>
 #include "apps/coordinator/permissions.hpp"
 #include "synod/coordination/machine.hpp"
-#include "synod/node/detail/access_rules.hpp"
+#include "synod/runtime/node/access_rules.hpp"
 #include "synod/service/call_type.hpp"
 
 namespace synod_coordinator {

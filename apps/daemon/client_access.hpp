@@ -7,8 +7,8 @@
 #include <vector>
 
 #include "apps/daemon/log.hpp"
-#include "synod/node/detail/access_requirement.hpp"
-#include "synod/node/detail/access_rules.hpp"
+#include "synod/runtime/node/access_requirement.hpp"
+#include "synod/runtime/node/access_rules.hpp"
 
 namespace synod_daemon {
 

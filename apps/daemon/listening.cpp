@@ -2,8 +2,8 @@
 #include "apps/daemon/listening.hpp"
 
 #include "apps/daemon/failure.hpp"
-#include "synod/adapters/asio/detail/name_lookup.hpp"
-#include "synod/adapters/asio/detail/sockets.hpp"
+#include "synod/runtime/asio/name_lookup.hpp"
+#include "synod/runtime/asio/sockets.hpp"
 
 namespace synod_daemon {
 

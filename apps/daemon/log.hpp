@@ -7,7 +7,7 @@
 #include <string>
 #include <string_view>
 
-#include "synod/node/detail/access_rules.hpp"
+#include "synod/runtime/node/access_rules.hpp"
 
 namespace synod_daemon {
 

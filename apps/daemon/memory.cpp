@@ -10,7 +10,7 @@
 #include <malloc.h>
 #endif
 
-#include "synod/node/detail/memory_plan.hpp"
+#include "synod/runtime/node/memory_plan.hpp"
 
 namespace synod_daemon {
 

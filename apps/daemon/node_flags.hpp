@@ -9,7 +9,7 @@
 #include <string>
 #include <vector>
 #include "apps/daemon/node_options.hpp"
-#include "synod/node/detail/memory_plan.hpp"
+#include "synod/runtime/node/memory_plan.hpp"
 
 namespace synod_daemon {
 

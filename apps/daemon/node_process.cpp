@@ -11,9 +11,9 @@
 #include "apps/daemon/memory.hpp"
 #include "apps/daemon/process.hpp"
 #include "apps/tool/out_of_memory.hpp"
-#include "synod/adapters/asio/detail/heap_trimmer.hpp"
-#include "synod/adapters/asio/detail/loopback_check.hpp"
 #include "synod/base/contract.hpp"
+#include "synod/runtime/asio/heap_trimmer.hpp"
+#include "synod/runtime/asio/loopback_check.hpp"
 #include "synod/text.hpp"
 #include "synod/tls.hpp"
 

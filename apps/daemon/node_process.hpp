@@ -14,7 +14,7 @@
 #include "apps/daemon/client_access.hpp"
 #include "apps/daemon/log_figures.hpp"
 #include "apps/daemon/node_options.hpp"
-#include "synod/node/service_tuning.hpp"
+#include "synod/runtime/plain/service_tuning.hpp"
 
 namespace synod_daemon {
 

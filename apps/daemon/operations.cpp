@@ -3,7 +3,7 @@
 #include <algorithm>
 #include "apps/daemon/log.hpp"
 #include "synod/machine/session_nodes.hpp"
-#include "synod/node/detail/admin_calls.hpp"
+#include "synod/runtime/node/admin_calls.hpp"
 
 namespace synod_daemon {
 

@@ -9,7 +9,7 @@
 #include <string>
 #include <string_view>
 #include <vector>
-#include "synod/node/node_list.hpp"
+#include "synod/runtime/node/node_list.hpp"
 
 namespace synod_daemon {
 

@@ -3,7 +3,7 @@
 
 #include <algorithm>
 
-#include "synod/adapters/asio/detail/status_http.hpp"
+#include "synod/runtime/asio/status_http.hpp"
 
 namespace synod_etcd {
 

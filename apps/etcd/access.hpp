@@ -8,8 +8,8 @@
 #include <vector>
 
 #include "apps/etcd/router.hpp"
-#include "synod/node/detail/access_requirement.hpp"
-#include "synod/node/detail/access_rules.hpp"
+#include "synod/runtime/node/access_requirement.hpp"
+#include "synod/runtime/node/access_rules.hpp"
 
 namespace synod_etcd {
 

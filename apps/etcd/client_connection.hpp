@@ -11,8 +11,8 @@
 #include <string_view>
 
 #include "apps/etcd/http_session.hpp"
-#include "synod/adapters/asio/detail/handshake_service.hpp"
-#include "synod/adapters/asio/encryption.hpp"
+#include "synod/runtime/asio/handshake_service.hpp"
+#include "synod/wire/encryption.hpp"
 
 namespace synod_etcd {
 

@@ -5,7 +5,7 @@
 #include <system_error>
 #include <utility>
 
-#include "synod/adapters/asio/detail/blocked_signals.hpp"
+#include "synod/runtime/asio/blocked_signals.hpp"
 
 namespace synod_etcd {
 

@@ -10,7 +10,7 @@
 #include <memory>
 #include <thread>
 
-#include "synod/adapters/asio/detail/loop_bridge.hpp"
+#include "synod/runtime/asio/loop_bridge.hpp"
 
 namespace synod_etcd {
 

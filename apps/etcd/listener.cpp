@@ -9,7 +9,7 @@
 #include <utility>
 
 #include "apps/etcd/client_connection.hpp"
-#include "synod/adapters/asio/detail/sockets.hpp"
+#include "synod/runtime/asio/sockets.hpp"
 
 namespace synod_etcd {
 

@@ -13,7 +13,7 @@
 #include "apps/etcd/router.hpp"
 #include "apps/etcd/rpc.hpp"
 #include "apps/etcd/transport_limits.hpp"
-#include "synod/adapters/asio/encryption.hpp"
+#include "synod/wire/encryption.hpp"
 
 namespace synod_etcd {
 

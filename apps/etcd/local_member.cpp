@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 #include "apps/etcd/errors.hpp"
-#include "synod/node/detail/read_barrier.hpp"
+#include "synod/runtime/calls/read_barrier.hpp"
 #include "synod/service.hpp"
 
 namespace synod_etcd {

@@ -13,7 +13,7 @@
 #include "apps/etcd/member.hpp"
 #include "apps/etcd/options.hpp"
 #include "synod/adapters/asio/service_node.hpp"
-#include "synod/service/any_typed_machine.hpp"
+#include "synod/runtime/calls/any_typed_machine.hpp"
 
 namespace synod_etcd {
 

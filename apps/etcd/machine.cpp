@@ -6,7 +6,7 @@
 #include <string_view>
 
 #include "synod/coordination/detail/store_range.hpp"
-#include "synod/node/service_tuning.hpp"
+#include "synod/runtime/plain/service_tuning.hpp"
 
 namespace synod_etcd {
 

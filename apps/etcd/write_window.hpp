@@ -10,7 +10,7 @@
 
 #include "synod/base/detail/byte_window.hpp"
 #include "synod/base/time.hpp"
-#include "synod/service/detail/send_window.hpp"
+#include "synod/runtime/calls/send_window.hpp"
 
 namespace synod_etcd {
 

@@ -6,7 +6,7 @@
 
 #include "apps/proxy/message.hpp"
 #include "apps/proxy/socket.hpp"
-#include "synod/adapters/asio/detail/tcp_connector.hpp"
+#include "synod/runtime/asio/tcp_connector.hpp"
 
 namespace synod_proxy {
 

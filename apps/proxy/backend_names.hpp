@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "apps/proxy/backends.hpp"
-#include "synod/adapters/asio/detail/name_lookup.hpp"
+#include "synod/runtime/asio/name_lookup.hpp"
 
 namespace synod_proxy {
 

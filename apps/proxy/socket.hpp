@@ -12,7 +12,7 @@
 #include <string>
 #include <utility>
 
-#include "synod/adapters/asio/detail/sockets.hpp"
+#include "synod/runtime/asio/sockets.hpp"
 
 namespace synod_proxy {
 

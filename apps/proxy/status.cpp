@@ -9,7 +9,7 @@
 #include <string>
 #include <vector>
 
-#include "synod/adapters/asio/detail/loopback_check.hpp"
+#include "synod/runtime/asio/loopback_check.hpp"
 #include "synod/service/detail/metrics_writer.hpp"
 
 namespace synod_proxy {

@@ -5,7 +5,7 @@
 #include <memory>
 
 #include "apps/proxy/proxy.hpp"
-#include "synod/adapters/asio/status_pages.hpp"
+#include "synod/runtime/asio/status_pages.hpp"
 
 namespace synod_proxy {
 

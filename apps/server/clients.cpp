@@ -6,8 +6,8 @@
 
 #include "apps/server/node_commands.hpp"
 #include "apps/server/own_commands.hpp"
-#include "synod/adapters/asio/detail/sockets.hpp"
 #include "synod/base/chrono.hpp"
+#include "synod/runtime/asio/sockets.hpp"
 
 namespace synod_server {
 

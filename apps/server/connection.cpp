@@ -16,7 +16,7 @@
 #include "synod/base/chrono.hpp"
 #include "synod/base/contract.hpp"
 #include "synod/base/protocol_version.hpp"
-#include "synod/node/detail/admission.hpp"
+#include "synod/runtime/node/admission.hpp"
 
 namespace synod_server {
 

@@ -15,10 +15,10 @@
 #include "apps/server/database.hpp"
 #include "apps/server/resp_reader.hpp"
 #include "apps/server/transaction.hpp"
-#include "synod/adapters/asio/detail/handshake_service.hpp"
-#include "synod/adapters/asio/encryption.hpp"
 #include "synod/base/array_queue.hpp"
 #include "synod/base/reply.hpp"
+#include "synod/runtime/asio/handshake_service.hpp"
+#include "synod/wire/encryption.hpp"
 
 namespace synod_server {
 

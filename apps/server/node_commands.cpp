@@ -6,7 +6,7 @@
 
 #include "apps/daemon/operations.hpp"
 #include "apps/server/log.hpp"
-#include "synod/node/detail/read_barrier.hpp"
+#include "synod/runtime/calls/read_barrier.hpp"
 
 namespace synod_server {
 

@@ -10,9 +10,9 @@
 #include "apps/tool/command_line.hpp"
 #include "apps/tool/node_directory.hpp"
 #include "synod/raft/hard_state.hpp"
+#include "synod/runtime/shard/base/shard_map.hpp"
+#include "synod/runtime/shard/log/node_records.hpp"
 #include "synod/service/detail/rejected_commands.hpp"
-#include "synod/shard/detail/map/shard_map.hpp"
-#include "synod/shard/detail/node/node_records.hpp"
 #include "synod/text.hpp"
 
 namespace synod_log {

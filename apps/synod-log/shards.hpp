@@ -6,7 +6,7 @@
 #include <ostream>
 #include <string>
 
-#include "synod/shard/log/log_replay.hpp"
+#include "synod/runtime/shard/log/log_replay.hpp"
 #include "synod/store/log_identity.hpp"
 
 namespace synod_log {

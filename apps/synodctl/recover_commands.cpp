@@ -10,9 +10,9 @@
 #include "apps/synodctl/session.hpp"
 #include "apps/tool/command_line.hpp"
 #include "apps/tool/node_directory.hpp"
-#include "synod/adapters/asio/detail/offline_recovery.hpp"
-#include "synod/node/detail/plain/survivor_log.hpp"
-#include "synod/shard/detail/recovery/begin_recovery.hpp"
+#include "synod/runtime/asio/offline_recovery.hpp"
+#include "synod/runtime/plain/survivor_log.hpp"
+#include "synod/runtime/shard/recovery/begin_recovery.hpp"
 
 namespace synodctl {
 

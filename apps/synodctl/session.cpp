@@ -9,7 +9,7 @@
 #include "apps/text/escape.hpp"
 #include "apps/tool/command_line.hpp"
 #include "synod/admin.hpp"
-#include "synod/node/detail/admission.hpp"
+#include "synod/runtime/node/admission.hpp"
 #include "synod/tls.hpp"
 
 namespace synodctl {

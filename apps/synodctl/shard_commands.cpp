@@ -11,7 +11,7 @@
 #include "apps/synodctl/session.hpp"
 #include "apps/tool/command_line.hpp"
 #include "synod/admin.hpp"
-#include "synod/shard/detail/transactions/key_names.hpp"
+#include "synod/runtime/shard/transactions/key_names.hpp"
 
 namespace synodctl {
 

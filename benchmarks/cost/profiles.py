@@ -8,12 +8,12 @@ from pathlib import Path
 # The first that matches a source path or a function's name applies.
 LAYERS = [
     ("log", r"adapters/files/|synod/store/|shard/log/|\bwal::"),
-    ("sockets and frames", r"synod/wire/|peer_(connection|links|table)|mesh_|group_messages|boost/asio/"),
-    ("calls", r"synod/service/|call_(router|host)|shard/detail/calls/|transaction_runner|request_(server|table)|sharded\.hpp"),
-    ("sessions and machine", r"synod/machine/|shard/detail/(machine|transactions)/|benchmarks/"),
+    ("sockets and frames", r"synod/(runtime/)?wire/|peer_(connection|links|table)|mesh_|group_messages|boost/asio/"),
+    ("calls", r"synod/service/|call_host|runtime/(shard/)?calls/|shard_(calls|key)|transaction_runner|request_(server|table)|sharded\.hpp"),
+    ("sessions and machine", r"synod/machine/|shard/(machine|transactions)/|group_state|transaction_messages|benchmarks/"),
     ("Raft", r"synod/(raft|consensus|quorum)/"),
     ("replica", r"synod/replica/"),
-    ("node", r"synod/(node|shard|adapters)/"),
+    ("node", r"synod/(runtime|shard|adapters)/"),
 ]
 COPIES = re.compile(r"mem(cpy|move)")
 ALLOCATIONS = re.compile(r"^operator new")

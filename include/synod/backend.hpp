@@ -10,13 +10,13 @@
 #include <memory>
 #include <utility>
 
-#include "synod/adapters/asio/detail/client_loop.hpp"
 #include "synod/base/abi.hpp"
 #include "synod/coordination/counter.hpp"
 #include "synod/coordination/election.hpp"
 #include "synod/coordination/instance_feed.hpp"
 #include "synod/coordination/mutex.hpp"
 #include "synod/coordination/registry.hpp"
+#include "synod/runtime/asio/client_loop.hpp"
 
 namespace synod::inline SYNOD_ABI::backends {
 

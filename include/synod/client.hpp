@@ -17,7 +17,7 @@
 
 #include "synod/adapters/asio/running_host.hpp"
 #include "synod/base/abi.hpp"
-#include "synod/node/client_calls.hpp"
+#include "synod/runtime/calls/client_calls.hpp"
 #include "synod/service/byte_calls.hpp"
 #include "synod/service/call_type.hpp"
 #include "synod/service/detail/erased_machine.hpp"

@@ -10,7 +10,7 @@
 #include "synod/base/abi.hpp"
 #include "synod/machine/disk_machine.hpp"
 #include "synod/machine/typed_machine.hpp"
-#include "synod/node/detail/disk_calls.hpp"
+#include "synod/runtime/disk/disk_calls.hpp"
 
 namespace synod::inline SYNOD_ABI {
 

@@ -13,8 +13,6 @@
 #include <thread>
 #include <utility>
 
-#include "synod/adapters/asio/detail/blocked_signals.hpp"
-#include "synod/adapters/asio/detail/watch_forks.hpp"
 #include "synod/adapters/etcd/leases.hpp"
 #include "synod/adapters/etcd/options.hpp"
 #include "synod/adapters/etcd/store.hpp"
@@ -27,6 +25,8 @@
 #include "synod/coordination/mutex.hpp"
 #include "synod/coordination/registry.hpp"
 #include "synod/coordination/store.hpp"
+#include "synod/runtime/asio/blocked_signals.hpp"
+#include "synod/runtime/asio/watch_forks.hpp"
 #include "synod/service/lease.hpp"
 
 namespace synod::inline SYNOD_ABI {

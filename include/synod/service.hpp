@@ -23,7 +23,7 @@
 #include "synod/adapters/asio/running_host.hpp"
 #include "synod/adapters/asio/service_node.hpp"
 #include "synod/base/abi.hpp"
-#include "synod/service/any_typed_machine.hpp"
+#include "synod/runtime/calls/any_typed_machine.hpp"
 #include "synod/service/byte_calls.hpp"
 #include "synod/service/detail/erased_machine.hpp"
 #include "synod/service/future.hpp"

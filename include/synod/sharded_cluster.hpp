@@ -19,20 +19,20 @@
 #include <vector>
 
 // First, so that its errors list few headers.
-#include "synod/shard/detail/transactions/transaction_checks.hpp"
+#include "synod/runtime/shard/machine/transaction_checks.hpp"
 
 #include "synod/base/abi.hpp"
 #include "synod/base/any_duration.hpp"
 #include "synod/base/contract.hpp"
 #include "synod/reflect/time_types.hpp"
-#include "synod/shard/detail/calls/call_keys.hpp"
-#include "synod/shard/detail/machine/typed_shard.hpp"
+#include "synod/runtime/shard/base/call_keys.hpp"
+#include "synod/runtime/shard/machine/typed_shard.hpp"
 #include "synod/shard/sharded.hpp"
 #include "synod/sim/detail/key_check.hpp"
 #include "synod/sim/detail/shard_hosts.hpp"
 
 #if !defined(SYNOD_SEPARATE_COMPILATION)
-#include "synod/shard/detail/node/running_node.hpp"
+#include "synod/runtime/shard/node/running_node.hpp"
 #endif
 
 namespace synod::inline SYNOD_ABI {

@@ -12,18 +12,18 @@
 
 // First, so that an error in a call has a short include trace.
 // First, so that its errors list few headers.
-#include "synod/shard/detail/transactions/transaction_checks.hpp"
+#include "synod/runtime/shard/machine/transaction_checks.hpp"
 
-#include "synod/shard/detail/calls/call_keys.hpp"
+#include "synod/runtime/shard/base/call_keys.hpp"
 
-#include "synod/adapters/asio/detail/sharded_host.hpp"
 #include "synod/adapters/asio/running_host.hpp"
 #include "synod/base/abi.hpp"
-#include "synod/shard/detail/machine/typed_shard.hpp"
+#include "synod/runtime/asio/sharded_host.hpp"
+#include "synod/runtime/shard/machine/typed_shard.hpp"
 #include "synod/shard/sharded.hpp"
 
 #if !defined(SYNOD_SEPARATE_COMPILATION)
-#include "synod/adapters/asio/detail/sharded_node_host.hpp"
+#include "synod/runtime/asio/sharded_node_host.hpp"
 #endif
 
 namespace synod::inline SYNOD_ABI {

@@ -19,14 +19,14 @@
 #include <utility>
 #include <vector>
 
-#include "synod/adapters/asio/encryption.hpp"
 #include "synod/adapters/detail/file_version.hpp"
 #include "synod/adapters/openssl/certificates.hpp"
 #include "synod/adapters/openssl/tls_stream.hpp"
 #include "synod/base/abi.hpp"
 #include "synod/base/mutant.hpp"
+#include "synod/runtime/wire/single_line.hpp"
 #include "synod/service/service_options.hpp"
-#include "synod/wire/detail/single_line.hpp"
+#include "synod/wire/encryption.hpp"
 
 namespace synod::inline SYNOD_ABI {
 

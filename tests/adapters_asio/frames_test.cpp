@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSL-1.0
-#include "synod/wire/peer_frames.hpp"
+#include "synod/runtime/wire/peer_frames.hpp"
 
 #include <vector>
 

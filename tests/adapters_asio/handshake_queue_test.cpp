@@ -6,7 +6,7 @@
 #include <memory>
 
 #include "synod/base/random.hpp"
-#include "synod/wire/detail/handshake_queue.hpp"
+#include "synod/runtime/wire/handshake_queue.hpp"
 #include "tests/support/catch.hpp"
 
 // NOLINTBEGIN(bugprone-chained-comparison): Catch2's assertions expand to one

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: BSL-1.0
 // Lists of nodes with roles, and the changes that lead to them.
-#include "synod/node/node_list.hpp"
+#include "synod/runtime/node/node_list.hpp"
 
 #include <string>
 

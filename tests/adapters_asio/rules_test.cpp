@@ -2,8 +2,8 @@
 // The rules that need no socket: who is let in, addresses, pauses, reports.
 #include <vector>
 
-#include "synod/node/redial_pause.hpp"
-#include "synod/node/report_once.hpp"
+#include "synod/runtime/node/report_once.hpp"
+#include "synod/runtime/wire/redial_pause.hpp"
 #include "synod/wire/peer_address.hpp"
 #include "synod/wire/peer_hello.hpp"
 #include "synod/wire/peer_options.hpp"

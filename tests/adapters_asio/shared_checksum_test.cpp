@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSL-1.0
-#include "synod/wire/detail/shared_checksum.hpp"
+#include "synod/runtime/wire/shared_checksum.hpp"
 
 #include <cstddef>
 #include <cstdint>

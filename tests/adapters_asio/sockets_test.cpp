@@ -9,8 +9,8 @@
 #include <string>
 #include <vector>
 
-#include "synod/adapters/asio/detail/name_lookup.hpp"
-#include "synod/adapters/asio/detail/tcp_connector.hpp"
+#include "synod/runtime/asio/name_lookup.hpp"
+#include "synod/runtime/asio/tcp_connector.hpp"
 #include "tests/adapters_asio/peers.hpp"
 #include "tests/support/catch.hpp"
 #include "tests/support/descriptor_limit.hpp"

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: BSL-1.0
 // How a node is, as a browser, a probe or a stranger asks.
-#include "synod/adapters/asio/status_pages.hpp"
+#include "synod/runtime/asio/status_pages.hpp"
 
 #include <string>
 

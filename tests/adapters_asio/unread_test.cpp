@@ -7,7 +7,7 @@
 #include <utility>
 #include <vector>
 
-#include "synod/adapters/asio/detail/peer_connection.hpp"
+#include "synod/runtime/asio/peer_connection.hpp"
 #include "tests/adapters_asio/peers.hpp"
 #include "tests/support/catch.hpp"
 

@@ -4,7 +4,7 @@
 #include <string>
 
 #include "synod/coordination.hpp"
-#include "synod/service/local_cluster.hpp"
+#include "synod/local_cluster.hpp"
 #include "tests/support/catch.hpp"
 
 // NOLINTBEGIN(bugprone-chained-comparison): Catch2's assertions expand to one

@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "synod/node/detail/status_text.hpp"
+#include "synod/runtime/node/status_text.hpp"
 #include "tests/coordination/queue_rig.hpp"
 
 namespace queue_rules_test {

@@ -2,7 +2,7 @@
 // How much a leader logs while it sends a full snapshot.
 #include <cstdint>
 
-#include "synod/node/detail/snapshot_throttle.hpp"
+#include "synod/runtime/node/snapshot_throttle.hpp"
 #include "tests/support/catch.hpp"
 
 namespace {

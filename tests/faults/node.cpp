@@ -19,8 +19,8 @@
 #include "synod/adapters/files/sharded_backup.hpp"
 #include "synod/adapters/files/shared_log.hpp"
 #include "synod/base/mutant.hpp"
+#include "synod/runtime/shard/recovery/begin_recovery.hpp"
 #include "synod/service.hpp"
-#include "synod/shard/detail/recovery/begin_recovery.hpp"
 #include "synod/sharded_service.hpp"
 
 namespace fault_node {

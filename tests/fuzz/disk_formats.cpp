@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: BSL-1.0
 // Any bytes as the checkpoint, the records and the trailer of a machine on disk: what is accepted
 // survives a round trip.
-#include "synod/node/detail/disk_formats.hpp"
+#include "synod/runtime/disk/disk_formats.hpp"
 #include "synod/store/detail/partial_snapshot.hpp"
 
 #include <algorithm>

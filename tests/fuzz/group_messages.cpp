@@ -7,7 +7,7 @@
 #include <span>
 #include <vector>
 
-#include "synod/shard/detail/node/group_messages.hpp"
+#include "synod/runtime/shard/node/group_messages.hpp"
 
 extern "C" int LLVMFuzzerTestOneInput(std::uint8_t const* data, std::size_t size) {
   using namespace synod::detail::sharding;

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: BSL-1.0
 // Any bytes as a history claim, a cluster identity, and a history, join or quorum note: what is
 // accepted survives a round trip.
-#include "synod/node/detail/plain/history_claim.hpp"
+#include "synod/runtime/plain/history_claim.hpp"
 
 #include <algorithm>
 #include <cstddef>
@@ -10,9 +10,9 @@
 #include <span>
 #include <string>
 
-#include "synod/node/detail/cluster_identity.hpp"
-#include "synod/node/detail/plain/join_barrier.hpp"
-#include "synod/node/detail/plain/member_table.hpp"
+#include "synod/runtime/node/cluster_identity.hpp"
+#include "synod/runtime/plain/join_barrier.hpp"
+#include "synod/runtime/plain/member_table.hpp"
 
 extern "C" int LLVMFuzzerTestOneInput(std::uint8_t const* data, std::size_t size) {
   namespace node = synod::adapters::detail;

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: BSL-1.0
 // The records of a link's lanes: any input is handled, and what is queued arrives whole and in
 // order.
-#include "synod/wire/detail/link_lanes.hpp"
+#include "synod/runtime/wire/link_lanes.hpp"
 
 #include <algorithm>
 #include <cstddef>

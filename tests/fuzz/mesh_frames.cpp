@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: BSL-1.0
 // The frames of a sharded service: whatever is accepted encodes to the same bytes.
-#include "synod/shard/detail/network/mesh_frames.hpp"
+#include "synod/runtime/shard/protocol/mesh_frames.hpp"
 
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <cstdlib>
 
-#include "synod/shard/detail/network/request_server.hpp"
+#include "synod/runtime/shard/network/request_server.hpp"
 
 namespace {
 

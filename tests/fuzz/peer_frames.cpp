@@ -10,8 +10,8 @@
 #include "synod/raft/description.hpp"
 #include "synod/reflect/equality.hpp"
 #include "synod/replica/detail/commit_notices.hpp"
+#include "synod/runtime/wire/peer_frames.hpp"
 #include "synod/wire/peer_address.hpp"
-#include "synod/wire/peer_frames.hpp"
 #include "synod/wire/peer_hello.hpp"
 
 namespace {

@@ -3,11 +3,11 @@
 // error.
 #include <cstdlib>
 
-#include "synod/node/detail/node_edit.hpp"
-#include "synod/node/detail/plain/stored_plan.hpp"
-#include "synod/node/detail/plain/survivor_plan.hpp"
-#include "synod/shard/detail/recovery/collect_report.hpp"
-#include "synod/shard/detail/recovery/plan_recovery.hpp"
+#include "synod/runtime/node/node_edit.hpp"
+#include "synod/runtime/plain/stored_plan.hpp"
+#include "synod/runtime/plain/survivor_plan.hpp"
+#include "synod/runtime/shard/recovery/collect_report.hpp"
+#include "synod/runtime/shard/recovery/plan_recovery.hpp"
 
 namespace {
 void plan_plain_service(std::span<std::byte const> bytes) {

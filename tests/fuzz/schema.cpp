@@ -10,8 +10,8 @@
 #include <variant>
 #include <vector>
 
+#include "synod/runtime/shard/machine/request_adapter.hpp"
 #include "synod/service/detail/rejected_commands.hpp"
-#include "synod/shard/detail/machine/request_adapter.hpp"
 
 namespace {
 

@@ -3,7 +3,7 @@
 // valid.
 #include <cstdlib>
 
-#include "synod/shard/detail/map/metadata_state.hpp"
+#include "synod/runtime/shard/map/metadata_state.hpp"
 
 namespace {
 using namespace synod::detail::sharding;

@@ -6,7 +6,7 @@
 #include <cstdlib>
 #include <span>
 
-#include "synod/shard/detail/machine/typed_shard.hpp"
+#include "synod/runtime/shard/machine/typed_shard.hpp"
 
 namespace {
 

@@ -5,7 +5,7 @@
 #include <cstdlib>
 #include <vector>
 
-#include "synod/shard/detail/backup/backup_records.hpp"
+#include "synod/runtime/shard/backup/backup_records.hpp"
 
 extern "C" int LLVMFuzzerTestOneInput(std::uint8_t const* data, std::size_t size) {
   synod::detail::sharding::backup_record_reader reader;

@@ -5,7 +5,7 @@
 #include <cstdlib>
 #include <span>
 
-#include "synod/shard/log/log_replay.hpp"
+#include "synod/runtime/shard/log/log_replay.hpp"
 
 extern "C" int LLVMFuzzerTestOneInput(std::uint8_t const* data, std::size_t size) {
   synod::detail::sharding::log_replay stored;

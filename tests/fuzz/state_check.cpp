@@ -8,8 +8,8 @@
 #include <span>
 #include <string_view>
 
-#include "synod/node/detail/rejection_tally.hpp"
-#include "synod/node/detail/state_check_formats.hpp"
+#include "synod/runtime/node/rejection_tally.hpp"
+#include "synod/runtime/node/state_check_formats.hpp"
 
 extern "C" int LLVMFuzzerTestOneInput(std::uint8_t const* data, std::size_t size) {
   namespace node = synod::adapters::detail;

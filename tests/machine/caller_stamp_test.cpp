@@ -8,7 +8,7 @@
 #include <span>
 #include <string_view>
 
-#include "synod/node/detail/call_adapter.hpp"
+#include "synod/runtime/calls/call_adapter.hpp"
 #include "tests/machine/session_script.hpp"
 
 namespace caller_stamp_test {

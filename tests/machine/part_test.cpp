@@ -8,8 +8,8 @@
 #include <vector>
 
 #include "synod/machine/typed_machine.hpp"
-#include "synod/service/required_versions.hpp"
-#include "synod/service/version_announcer.hpp"
+#include "synod/runtime/plain/required_versions.hpp"
+#include "synod/runtime/plain/version_announcer.hpp"
 #include "tests/machine/two_programs.hpp"
 #include "tests/support/catch.hpp"
 

@@ -8,8 +8,8 @@
 #include <vector>
 
 #include "synod/machine/sessions.hpp"
-#include "synod/node/detail/call_adapter.hpp"
-#include "synod/service/any_typed_machine.hpp"
+#include "synod/runtime/calls/any_typed_machine.hpp"
+#include "synod/runtime/calls/call_adapter.hpp"
 #include "synod/service/detail/rejected_commands.hpp"
 #include "tests/machine/earlier_entries.hpp"
 #include "tests/support/catch.hpp"

@@ -4,7 +4,7 @@
 #include "synod/machine/lease_table.hpp"
 #include "synod/machine/sessions.hpp"
 #include "synod/machine/typed_machine.hpp"
-#include "synod/shard/detail/transactions/transaction_checks.hpp"
+#include "synod/runtime/shard/machine/transaction_checks.hpp"
 
 struct add {
 #if SLIP == 1

@@ -47,7 +47,7 @@ def without_comments(path):
 
 def option_structs():
     for header in sorted(INCLUDE.rglob("*.hpp")):
-        if "detail" in header.relative_to(INCLUDE).parts:
+        if {"detail", "runtime"}.intersection(header.relative_to(INCLUDE).parts) and header.stem != "service_tuning":
             continue
         for indent, name, body in OPTION_STRUCT.findall(without_comments(header)):
             member = rf"^{indent}  {NOT_A_MEMBER}[\w:<>,*&() ]+?[ *](\w+)(?: =[^;]*|\{{[^;]*\}})?;"

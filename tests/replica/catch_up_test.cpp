@@ -3,7 +3,7 @@
 #include <array>
 #include <deque>
 
-#include "synod/node/detail/catch_up_watch.hpp"
+#include "synod/runtime/node/catch_up_watch.hpp"
 #include "tests/replica/stage.hpp"
 
 namespace catch_up_test {

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: BSL-1.0
 // Which servers a client accepts.
 // NOLINTBEGIN(bugprone-chained-comparison): Catch2's assertions expand to one
-#include "synod/node/detail/cluster_choice.hpp"
+#include "synod/runtime/node/cluster_choice.hpp"
 
 #include <cstdint>
 #include <string>

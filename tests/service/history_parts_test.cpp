@@ -7,9 +7,9 @@
 #include <span>
 
 #include "synod/machine/sessions.hpp"
-#include "synod/node/detail/plain/backup_source.hpp"
-#include "synod/node/detail/plain/history_claim.hpp"
-#include "synod/node/detail/plain/join_barrier.hpp"
+#include "synod/runtime/plain/backup_source.hpp"
+#include "synod/runtime/plain/history_claim.hpp"
+#include "synod/runtime/plain/join_barrier.hpp"
 #include "synod/sim/detail/node_disk.hpp"
 #include "tests/sim/node/machine.hpp"
 #include "tests/support/catch.hpp"

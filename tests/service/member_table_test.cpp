@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: BSL-1.0
 // Generations in the log, and the admission rules of both kinds of service.
-#include "synod/node/detail/plain/member_table.hpp"
+#include "synod/runtime/plain/member_table.hpp"
 
 #include <array>
 #include <memory>
 #include <string>
 
-#include "synod/node/detail/admission.hpp"
-#include "synod/node/detail/plain/member_registry.hpp"
+#include "synod/runtime/node/admission.hpp"
+#include "synod/runtime/plain/member_registry.hpp"
 #include "synod/service/memory_disk.hpp"
 #include "tests/support/catch.hpp"
 

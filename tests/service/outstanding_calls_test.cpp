@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSL-1.0
-#include "synod/service/outstanding_calls.hpp"
+#include "synod/runtime/calls/outstanding_calls.hpp"
 
 #include <algorithm>
 #include <array>

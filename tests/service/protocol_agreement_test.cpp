@@ -5,7 +5,7 @@
 
 #include "synod/consensus/log_protocol.hpp"
 #include "synod/machine.hpp"
-#include "synod/service/protocol_agreement.hpp"
+#include "synod/runtime/plain/protocol_agreement.hpp"
 #include "tests/support/catch.hpp"
 
 using namespace synod;

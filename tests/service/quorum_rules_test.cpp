@@ -5,11 +5,11 @@
 #include <string>
 #include <type_traits>
 
-#include "synod/node/detail/plain/history_claim.hpp"
-#include "synod/node/detail/plain/quorum_hasher.hpp"
 #include "synod/paxos/core.hpp"
 #include "synod/quorum/by_node.hpp"
 #include "synod/quorum/flexible.hpp"
+#include "synod/runtime/plain/history_claim.hpp"
+#include "synod/runtime/plain/quorum_hasher.hpp"
 #include "synod/service/memory_disk.hpp"
 #include "tests/support/catch.hpp"
 

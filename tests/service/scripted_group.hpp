@@ -7,7 +7,7 @@
 #include <string>
 #include <string_view>
 
-#include "synod/node/detail/group_table.hpp"
+#include "synod/runtime/node/group_table.hpp"
 #include "synod/service/any_log.hpp"
 
 namespace synod::test {

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: BSL-1.0
 // The schedule and the verdicts of the state check, in virtual time and on an ideal log.
-#include "synod/node/detail/state_check.hpp"
-#include "synod/node/detail/disk_state.hpp"
+#include "synod/runtime/node/state_check.hpp"
+#include "synod/runtime/node/disk_state.hpp"
 #include "tests/service/scripted_group.hpp"
 
 #include <map>

@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "synod/adapters/files/restore.hpp"
-#include "synod/node/detail/plain/backup_source.hpp"
+#include "synod/runtime/plain/backup_source.hpp"
 #include "synod/service.hpp"
 #include "tests/machine/two_programs.hpp"
 #include "tests/service_tcp/three_nodes.hpp"

@@ -9,8 +9,8 @@
 #include <utility>
 #include <vector>
 
-#include "synod/adapters/asio/detail/background_hasher.hpp"
-#include "synod/adapters/asio/snapshot_saver.hpp"
+#include "synod/runtime/asio/background_hasher.hpp"
+#include "synod/runtime/asio/snapshot_saver.hpp"
 #include "tests/support/catch.hpp"
 #include "tests/support/eventually.hpp"
 

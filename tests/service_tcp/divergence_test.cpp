@@ -10,8 +10,8 @@
 #include <unordered_map>
 #include <vector>
 
-#include "synod/adapters/asio/detail/background_hasher.hpp"
 #include "synod/machine/kv.hpp"
+#include "synod/runtime/asio/background_hasher.hpp"
 #include "synod/service.hpp"
 #include "synod/service/go_on_alone.hpp"
 #include "tests/service_tcp/three_nodes.hpp"

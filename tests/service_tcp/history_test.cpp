@@ -6,7 +6,7 @@
 #include <mutex>
 #include <string>
 
-#include "synod/node/detail/plain/history_claim.hpp"
+#include "synod/runtime/plain/history_claim.hpp"
 #include "synod/service.hpp"
 #include "synod/service/go_on_alone.hpp"
 #include "tests/machine/two_programs.hpp"

@@ -9,9 +9,9 @@
 #include <memory>
 #include <string>
 
-#include "synod/adapters/asio/detail/thread_background.hpp"
-#include "synod/adapters/asio/snapshot_saver.hpp"
-#include "synod/node/detail/large_snapshots.hpp"
+#include "synod/runtime/asio/snapshot_saver.hpp"
+#include "synod/runtime/asio/thread_background.hpp"
+#include "synod/runtime/node/large_snapshots.hpp"
 #include "synod/service.hpp"
 #include "synod/store/snapshot_stream.hpp"
 #include "tests/service_tcp/three_nodes.hpp"

@@ -7,8 +7,8 @@
 #include <string>
 #include <vector>
 
-#include "synod/adapters/asio/snapshot_saver.hpp"
 #include "synod/client.hpp"
+#include "synod/runtime/asio/snapshot_saver.hpp"
 #include "synod/service.hpp"
 #include "tests/adapters_asio/peers.hpp"
 #include "tests/support/catch.hpp"

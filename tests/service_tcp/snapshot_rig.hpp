@@ -6,14 +6,14 @@
 #include <optional>
 #include <vector>
 
-#include "synod/adapters/asio/detail/thread_background.hpp"
-#include "synod/adapters/asio/snapshot_saver.hpp"
 #include "synod/machine/cow_map.hpp"
 #include "synod/machine/sessions.hpp"
-#include "synod/node/detail/large_snapshots.hpp"
 #include "synod/raft.hpp"
 #include "synod/replica.hpp"
-#include "synod/service/any_typed_machine.hpp"
+#include "synod/runtime/asio/snapshot_saver.hpp"
+#include "synod/runtime/asio/thread_background.hpp"
+#include "synod/runtime/calls/any_typed_machine.hpp"
+#include "synod/runtime/node/large_snapshots.hpp"
 
 namespace synod::test {
 

@@ -6,8 +6,8 @@
 #include <set>
 #include <string>
 
-#include "synod/shard/detail/map/control_plane.hpp"
-#include "synod/shard/detail/transactions/transaction_messages.hpp"
+#include "synod/runtime/shard/base/transaction_messages.hpp"
+#include "synod/runtime/shard/map/control_plane.hpp"
 #include "synod/shard/shard_admin.hpp"
 #include "tests/support/catch.hpp"
 

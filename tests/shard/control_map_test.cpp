@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSL-1.0
-#include "synod/shard/detail/calls/shard_key.hpp"
+#include "synod/runtime/shard/base/shard_key.hpp"
 #include "tests/shard/control_fakes.hpp"
 
 namespace control_test {

@@ -13,10 +13,10 @@
 #include <variant>
 #include <vector>
 
-#include "synod/shard/detail/backup/backup_records.hpp"
-#include "synod/shard/detail/calls/node_view.hpp"
-#include "synod/shard/detail/machine/typed_shard.hpp"
-#include "synod/shard/detail/transactions/resolver.hpp"
+#include "synod/runtime/shard/backup/backup_records.hpp"
+#include "synod/runtime/shard/base/node_view.hpp"
+#include "synod/runtime/shard/machine/typed_shard.hpp"
+#include "synod/runtime/shard/transactions/resolver.hpp"
 #include "synod/shard/sharded.hpp"
 
 namespace shard_test {

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: BSL-1.0
-#include "synod/shard/detail/map/placement.hpp"
-#include "synod/shard/detail/node/bootstrap_replicas.hpp"
-#include "synod/shard/detail/node/node_list.hpp"
+#include "synod/runtime/shard/base/node_list.hpp"
+#include "synod/runtime/shard/base/placement.hpp"
+#include "synod/runtime/shard/log/bootstrap_replicas.hpp"
 #include "tests/shard/groups_fixture.hpp"
 #include "tests/support/catch.hpp"
 

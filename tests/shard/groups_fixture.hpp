@@ -8,8 +8,8 @@
 #include <set>
 #include <string>
 
-#include "synod/shard/detail/node/shard_host.hpp"
-#include "synod/shard/log/memory_storage.hpp"
+#include "synod/runtime/shard/log/memory_storage.hpp"
+#include "synod/runtime/shard/node/shard_host.hpp"
 
 namespace groups_test {
 

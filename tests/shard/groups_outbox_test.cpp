@@ -2,7 +2,7 @@
 #include <map>
 #include <vector>
 
-#include "synod/shard/detail/node/group_messages.hpp"
+#include "synod/runtime/shard/node/group_messages.hpp"
 #include "tests/support/catch.hpp"
 
 namespace groups_outbox_test {

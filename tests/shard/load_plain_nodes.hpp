@@ -10,10 +10,10 @@
 #include <string>
 #include <utility>
 
-#include "synod/node/detail/plain/replica_group.hpp"
-#include "synod/node/detail/plain/service_client.hpp"
 #include "synod/reflect/print.hpp"
-#include "synod/service/any_typed_machine.hpp"
+#include "synod/runtime/calls/any_typed_machine.hpp"
+#include "synod/runtime/plain/replica_group.hpp"
+#include "synod/runtime/plain/service_client.hpp"
 #include "synod/service/memory_disk.hpp"
 #include "synod/sim/detail/simulated_member.hpp"
 #include "tests/shard/load_cluster.hpp"

@@ -14,7 +14,7 @@
 #include <utility>
 #include <vector>
 
-#include "synod/shard/detail/network/node_network.hpp"
+#include "synod/runtime/shard/network/node_network.hpp"
 #include "synod/sharded_cluster.hpp"
 #include "tests/shard/load_plain_nodes.hpp"
 

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: BSL-1.0
 // The shared log on the crashing file system of the file log's tests.
-#include "synod/shard/log/file_device.hpp"
+#include "synod/runtime/shard/log/file_device.hpp"
 #include "tests/file_log/simulated_disk.hpp"
 #include "tests/shard/log_support.hpp"
 

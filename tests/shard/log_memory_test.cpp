@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: BSL-1.0
 // The shared log in memory.
-#include "synod/shard/log/memory_storage.hpp"
+#include "synod/runtime/shard/log/memory_storage.hpp"
 #include "tests/shard/log_support.hpp"
 
 using namespace synod;

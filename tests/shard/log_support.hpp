@@ -2,7 +2,7 @@
 // Helpers for the tests of the shared log.
 #pragma once
 
-#include "synod/shard/log/shared_storage.hpp"
+#include "synod/runtime/shard/log/shared_storage.hpp"
 #include "synod/store/check_storage.hpp"
 #include "tests/support/log_script.hpp"
 

@@ -3,8 +3,8 @@
 #include <cstdint>
 #include <string>
 
-#include "synod/node/checked_options.hpp"
-#include "synod/shard/options.hpp"
+#include "synod/runtime/node/checked_options.hpp"
+#include "synod/service/sharded_options.hpp"
 #include "tests/support/catch.hpp"
 
 // NOLINTBEGIN(bugprone-chained-comparison): Catch2's assertions expand to one

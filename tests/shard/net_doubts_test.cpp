@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: BSL-1.0
 // Transactions whose decider is lost, and edits of nodes.
 #include "synod/adapters/files/sharded_backup.hpp"
-#include "synod/shard/detail/recovery/begin_recovery.hpp"
+#include "synod/runtime/shard/recovery/begin_recovery.hpp"
 #include "synod/sim/detail/disk_testing.hpp"
 #include "tests/shard/blob_rig.hpp"
 

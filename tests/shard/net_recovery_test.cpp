@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: BSL-1.0
 // Forced recovery of sharded nodes, and changes of their addresses.
-#include "synod/shard/detail/recovery/begin_recovery.hpp"
+#include "synod/runtime/shard/recovery/begin_recovery.hpp"
 #include "tests/shard/blob_rig.hpp"
 
 // NOLINTBEGIN(bugprone-chained-comparison): Catch2's assertions expand to one

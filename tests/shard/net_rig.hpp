@@ -7,16 +7,16 @@
 #include <memory>
 #include <string>
 
-#include "synod/shard/detail/machine/typed_shard.hpp"
-#include "synod/shard/detail/network/node_network.hpp"
-#include "synod/shard/log/memory_storage.hpp"
+#include "synod/runtime/shard/log/memory_storage.hpp"
+#include "synod/runtime/shard/machine/typed_shard.hpp"
+#include "synod/runtime/shard/network/node_network.hpp"
 #include "synod/shard/sharded.hpp"
 #include "synod/sim/detail/shard_process.hpp"
 #include "tests/support/catch.hpp"
 #include "tests/support/flag_board.hpp"
 
 #if !defined(SYNOD_SEPARATE_COMPILATION)
-#include "synod/shard/detail/node/running_node.hpp"
+#include "synod/runtime/shard/node/running_node.hpp"
 #endif
 
 namespace net_test {

@@ -9,10 +9,10 @@
 #include <utility>
 #include <vector>
 
-#include "synod/node/detail/saved_view.hpp"
 #include "synod/replica/frozen_snapshot.hpp"
-#include "synod/shard/detail/machine/group_machine.hpp"
-#include "synod/shard/detail/machine/typed_shard.hpp"
+#include "synod/runtime/node/saved_view.hpp"
+#include "synod/runtime/shard/machine/group_machine.hpp"
+#include "synod/runtime/shard/machine/typed_shard.hpp"
 #include "tests/shard/upgrade_machines.hpp"
 #include "tests/support/catch.hpp"
 #include "tests/support/stored_snapshot.hpp"

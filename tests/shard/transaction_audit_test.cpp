@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSL-1.0
-#include "synod/shard/detail/recovery/transaction_audit.hpp"
+#include "synod/runtime/shard/recovery/transaction_audit.hpp"
 
 #include <string>
 #include <vector>

@@ -7,7 +7,7 @@
 #include <span>
 #include <vector>
 
-#include "synod/node/detail/snapshot_buffer.hpp"
+#include "synod/runtime/node/snapshot_buffer.hpp"
 
 namespace synod::test {
 

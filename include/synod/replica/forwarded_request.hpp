@@ -20,7 +20,7 @@ enum class forwarded_type : std::uint8_t {
   propose,
   query,
   answer,
-  // The next types are for joining and leaving (node/reconfiguration.hpp). The list
+  // The next types are for joining and leaving (runtime/plain/reconfiguration.hpp). The list
   // of nodes (`node_list`), kept in a service's log, has each intended member's id and address.
   /// bytes: the newcomer's entry for the list of nodes; number: the id of the member that it
   /// replaces, or 0; entries: 1 if it can read a `required_versions` reply.
@@ -29,18 +29,18 @@ enum class forwarded_type : std::uint8_t {
   check_member,  ///< a learner without a leader asks whether it still belongs to the group
   not_member,    ///< negative reply; number: index of the committed configuration without the node
   /// bytes: the versions of the machine that a newcomer's program must support
-  /// (service/required_versions.hpp).
+  /// (runtime/plain/required_versions.hpp).
   required_versions,
-  history,      ///< bytes: the sender's `cluster_history` (node/detail/cluster_history.hpp)
-  state_check,  ///< bytes: a `check_message` (node/detail/state_check_formats.hpp)
-  space,  ///< number: the sender's quota; entries: its disk headroom (node/detail/space_rules.hpp)
+  history,      ///< bytes: the sender's `cluster_history` (runtime/node/cluster_history.hpp)
+  state_check,  ///< bytes: a `check_message` (runtime/node/state_check_formats.hpp)
+  space,  ///< number: the sender's quota; entries: its disk headroom (runtime/node/space_rules.hpp)
   /// Requests a read round. entries: 1 to get commit notices without `commit_notice_delay`.
   read_index,
   /// bytes: `detail::commit_bytes`, or none if refused; number: of the `read_index` request, or 0.
   commit_index,
   cancel_query,  ///< from a client; number: of a query that it no longer waits for
   hand_over,     ///< to the leader; number: its successor, or 0 for any
-  access,        ///< from protocol 11 on; see node/detail/plain/peer_access.hpp
+  access,        ///< from protocol 11 on; see runtime/plain/peer_access.hpp
 };
 /// Whether this message type is handled by the embedding program. The replica itself ignores it.
 constexpr bool is_between_hosts(forwarded_type type) noexcept {

@@ -319,7 +319,7 @@ class replica {
   }
 
   /// @cond
-  /// For a node whose alarm or limit on applying has changed (node/detail/hosted_group.hpp).
+  /// For a node whose alarm or limit on applying has changed (runtime/node/hosted_group.hpp).
   void synod_resume(instant now) noexcept {
     detail::no_reentry const in(busy_);
     if constexpr (answers_questions) reads_.queries().keyed().wake_all();
@@ -513,7 +513,7 @@ class replica {
   static constexpr bool logs_history = collects && detail::keeps_history<Machine>;
   static constexpr bool has_leases =
       logs_history && moves_time && requires { typename Core::commit_allowed; };
-  // If that is not null, another thread executes entries and queries (node/detail/disk_state.hpp).
+  // If that is not null, another thread executes entries and queries (runtime/node/disk_state.hpp).
   static constexpr bool may_have_database = requires(Handler& one) { one.synod_database(); };
   // The node may reject calls, and hold the machine before an entry.
   static constexpr bool is_hosted = requires(Handler& one) { one.synod_apply_limit(log_index{}); };

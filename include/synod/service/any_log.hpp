@@ -320,7 +320,7 @@ inline constexpr std::string_view old_copy_note = "old copy";
 namespace detail {
 /// The cluster ID in decimal, then the rest of a `cluster_history`.
 inline constexpr std::string_view history_note = "history";
-/// The latest `member_table` (node/detail/plain/member_table.hpp) that is known to be committed.
+/// The latest `member_table` (runtime/plain/member_table.hpp) that is known to be committed.
 inline constexpr std::string_view members_note = "members";
 /// Not empty: this node met another history of its cluster. `go_on_alone` empties it.
 inline constexpr std::string_view conflict_note = "history conflict";

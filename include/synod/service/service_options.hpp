@@ -23,7 +23,7 @@
 namespace synod::inline SYNOD_ABI {
 
 namespace adapters {
-class encryption;  // adapters/asio/encryption.hpp
+class encryption;  // wire/encryption.hpp
 }
 
 /// What `events` does unless it is told otherwise: a line on the standard error.

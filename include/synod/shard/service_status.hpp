@@ -11,8 +11,8 @@
 #include <vector>
 
 #include "synod/base/abi.hpp"
+#include "synod/service/cluster_status.hpp"
 #include "synod/service/member_status.hpp"
-#include "synod/shard/cluster_status.hpp"
 
 namespace synod::inline SYNOD_ABI {
 

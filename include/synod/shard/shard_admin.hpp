@@ -9,9 +9,9 @@
 #include <utility>
 
 #include "synod/base/abi.hpp"
+#include "synod/runtime/shard/calls/admin_requests.hpp"
+#include "synod/service/cluster_status.hpp"
 #include "synod/service/operation.hpp"
-#include "synod/shard/cluster_status.hpp"
-#include "synod/shard/detail/calls/admin_requests.hpp"
 
 namespace synod::inline SYNOD_ABI {
 

@@ -21,11 +21,11 @@
 #include <vector>
 
 #include "synod/base/abi.hpp"
+#include "synod/runtime/shard/base/call_keys.hpp"
+#include "synod/runtime/shard/calls/shard_limits.hpp"
+#include "synod/runtime/shard/calls/shard_target.hpp"
+#include "synod/runtime/shard/transactions/typed_participants.hpp"
 #include "synod/service/operation.hpp"
-#include "synod/shard/detail/calls/call_keys.hpp"
-#include "synod/shard/detail/calls/shard_limits.hpp"
-#include "synod/shard/detail/calls/shard_target.hpp"
-#include "synod/shard/detail/transactions/typed_participants.hpp"
 #include "synod/shard/shard_admin.hpp"
 #include "synod/shard/transaction.hpp"
 

@@ -12,8 +12,8 @@
 
 #include "synod/base/abi.hpp"
 #include "synod/coordination/store.hpp"
-#include "synod/shard/detail/calls/call_keys.hpp"
-#include "synod/shard/detail/store/store_transaction.hpp"
+#include "synod/runtime/shard/base/call_keys.hpp"
+#include "synod/runtime/shard/store/store_transaction.hpp"
 #include "synod/shard/sharded.hpp"
 
 namespace synod::inline SYNOD_ABI::coordination {

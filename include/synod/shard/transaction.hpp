@@ -4,58 +4,14 @@
 
 #include "synod/base/detail/suspend_macros.inc"
 
-#include <compare>
-#include <concepts>
-#include <cstdint>
-#include <source_location>
-#include <string>
-#include <string_view>
 #include <type_traits>
 #include <utility>
 
 #include "synod/base/abi.hpp"
-#include "synod/base/time.hpp"
-#include "synod/machine/fallible.hpp"
-#include "synod/shard/detail/calls/call_keys.hpp"
+#include "synod/runtime/shard/base/call_keys.hpp"
+#include "synod/service/transaction_types.hpp"
 
 namespace synod::inline SYNOD_ABI {
-
-/// Identifies one attempt of a transaction to `prepare`, `commit` and `abort`. A state machine may
-/// store it, also as the key of a map.
-struct transaction {
-  std::uint64_t high = 0;
-  std::uint64_t low = 0;
-
-  friend constexpr auto operator<=>(transaction, transaction) = default;
-};
-
-/// If the call declares another key than `key`, the transaction ends as `wrong_shard`.
-template <class Call>
-struct keyed_call {
-  std::string key;
-  Call call;
-};
-
-namespace detail::sharding {
-/// Copies the key before it moves the call, into which the key may point.
-template <class Call>
-keyed_call<std::remove_cvref_t<Call>> with_key(key_view key, Call&& call) {
-  return {std::string{key.text}, std::forward<Call>(call)};
-}
-template <class Call>
-keyed_call<std::remove_cvref_t<Call>> with_own_key(Call&& call) {
-  if constexpr (declares_key<std::remove_cvref_t<Call>>) {
-    return sharding::with_key(std::as_const(call).shard_key(), std::forward<Call>(call));
-  } else {  // the caller has reported it
-    return sharding::with_key({}, std::forward<Call>(call));
-  }
-}
-
-template <class T>
-struct acceptance {
-  T response;
-};
-}  // namespace detail::sharding
 
 /// A participant of `sharded::transact`. The key selects the shard and the lock.
 template <class Call>
@@ -73,44 +29,11 @@ template <class Call>
   return detail::sharding::with_own_key(std::forward<Call>(call));
 }
 
-/// What a `prepare` with a response returns: `accept_with(response)`, or a status that rejects the
-/// transaction. A bare response does not convert, because it may itself describe a failure.
-template <class T>
-class prepare_result {
- public:
-  using synod_vote_type = T;
-
-  template <std::convertible_to<T> Response>
-  prepare_result(detail::sharding::acceptance<Response> accepted)
-      : vote_(T(std::move(accepted.response))) {}
-  prepare_result(call_status why, std::source_location by = std::source_location::current())
-      : vote_(why, by) {}
-
-  fallible<T> vote() && { return std::move(vote_); }
-
- private:
-  fallible<T> vote_;
-};
-
 /// Accepts the transaction. The caller of `transact` gets `response` if it commits.
 template <class T>
 detail::sharding::acceptance<std::decay_t<T>> accept_with(T&& response) {
   return {std::forward<T>(response)};
 }
-
-/// Per shard. `set_limit` changes them, as "transactions.max_transactions" and so on.
-struct transaction_limits {
-  /// Transactions and calls that hold or await locks; separately, uncollected outcome records.
-  std::uint32_t max_transactions = 16384;
-  /// Calls, and separately locks, of one transaction.
-  std::uint32_t max_operations = 4096;
-  /// The sum of one transaction's responses.
-  std::uint32_t max_result_bytes = 1 << 20;
-  /// Copies of the state that are kept for backups and restores. A new one evicts the oldest.
-  std::uint32_t max_images = 2;
-  std::uint32_t max_image_bytes = 1 << 30;
-  duration image_ttl = hours(1);
-};
 
 }  // namespace synod::inline SYNOD_ABI
 

@@ -39,7 +39,7 @@
 #include "synod/reflect/encode.hpp"
 #include "synod/reflect/print.hpp"
 #include "synod/replica/description.hpp"
-#include "synod/service/detail/wide_log.hpp"
+#include "synod/runtime/plain/wide_log.hpp"
 #include "synod/sim/detail/trace_records.hpp"
 
 namespace synod::inline SYNOD_ABI::raft_trace {

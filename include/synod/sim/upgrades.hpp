@@ -17,7 +17,7 @@
 #include "synod/base/protocol_version.hpp"
 #include "synod/base/random.hpp"
 #include "synod/machine/sessions.hpp"
-#include "synod/node/detail/plain/group_turn.hpp"
+#include "synod/runtime/plain/group_turn.hpp"
 #include "synod/sim/faults.hpp"
 
 namespace synod::inline SYNOD_ABI {

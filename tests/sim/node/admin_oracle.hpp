@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "synod/base/abi.hpp"
-#include "synod/node/detail/admin_calls.hpp"
+#include "synod/runtime/node/admin_calls.hpp"
 #include "tests/sim/node/client.hpp"
 #include "tests/sim/node/group.hpp"
 

@@ -5,7 +5,7 @@
 #include <cstddef>
 #include <vector>
 
-#include "synod/node/detail/admission.hpp"
+#include "synod/runtime/node/admission.hpp"
 #include "tests/sim/node/script_base.hpp"
 
 namespace synod::test {

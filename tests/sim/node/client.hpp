@@ -11,7 +11,7 @@
 #include <vector>
 
 #include "synod/base/abi.hpp"
-#include "synod/node/detail/plain/service_client.hpp"
+#include "synod/runtime/plain/service_client.hpp"
 #include "synod/sim/detail/simulated_driver.hpp"
 #include "tests/sim/node/call_oracle.hpp"
 

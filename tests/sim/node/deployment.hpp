@@ -14,8 +14,8 @@
 #include <vector>
 
 #include "synod/base/abi.hpp"
-#include "synod/node/checked_options.hpp"
-#include "synod/node/node_notes.hpp"
+#include "synod/runtime/node/checked_options.hpp"
+#include "synod/runtime/node/node_notes.hpp"
 #include "tests/sim/node/admin_oracle.hpp"
 #include "tests/sim/node/client.hpp"
 #include "tests/sim/node/operator.hpp"

@@ -9,9 +9,9 @@
 #include <utility>
 
 #include "synod/base/abi.hpp"
-#include "synod/node/detail/plain/join_barrier.hpp"
 #include "synod/raft/description.hpp"
 #include "synod/raft/message.hpp"
+#include "synod/runtime/plain/join_barrier.hpp"
 #include "tests/sim/election_record.hpp"
 #include "tests/sim/node/progress_oracle.hpp"
 

@@ -8,7 +8,7 @@
 #include <string>
 #include <vector>
 
-#include "synod/node/service_tuning.hpp"
+#include "synod/runtime/plain/service_tuning.hpp"
 #include "synod/service/service_options.hpp"
 #include "tests/sim/features.hpp"
 

@@ -8,7 +8,7 @@
 #include <string>
 
 #include "synod/base/abi.hpp"
-#include "synod/node/node_notes.hpp"
+#include "synod/runtime/node/node_notes.hpp"
 #include "tests/sim/node/facts.hpp"
 
 namespace synod::inline SYNOD_ABI::detail::node_sim {

@@ -8,7 +8,7 @@
 #include <span>
 #include <vector>
 
-#include "synod/service/any_typed_machine.hpp"
+#include "synod/runtime/calls/any_typed_machine.hpp"
 #include "synod/service/detail/erased_machine.hpp"
 #include "tests/sim/node/service.hpp"
 

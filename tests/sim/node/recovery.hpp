@@ -10,7 +10,7 @@
 #include <string>
 
 #include "synod/base/abi.hpp"
-#include "synod/service/detail/fill_from_backup.hpp"
+#include "synod/runtime/plain/fill_from_backup.hpp"
 #include "synod/service/go_on_alone.hpp"
 #include "synod/store/detail/backup_format.hpp"
 #include "tests/sim/node/facts.hpp"

@@ -14,7 +14,7 @@
 #include <string>
 #include <vector>
 
-#include "synod/node/detail/plain/survivor_log.hpp"
+#include "synod/runtime/plain/survivor_log.hpp"
 #include "tests/sim/node/script_base.hpp"
 
 namespace synod::inline SYNOD_ABI::detail::node_sim {

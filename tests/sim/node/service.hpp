@@ -12,9 +12,9 @@
 
 #include "synod/base/abi.hpp"
 #include "synod/machine/detail/program_types.hpp"
-#include "synod/node/node_list.hpp"
-#include "synod/node/service_tuning.hpp"
 #include "synod/replica/answer.hpp"
+#include "synod/runtime/node/node_list.hpp"
+#include "synod/runtime/plain/service_tuning.hpp"
 #include "synod/service/outstanding_call.hpp"
 #include "synod/service/service_options.hpp"
 #include "synod/sim/detail/simulated_driver.hpp"

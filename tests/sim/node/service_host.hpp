@@ -15,11 +15,11 @@
 #include <vector>
 
 #include "synod/base/abi.hpp"
-#include "synod/node/detail/admin_calls.hpp"
-#include "synod/node/detail/plain/backup_source.hpp"
-#include "synod/node/detail/plain/client_table.hpp"
-#include "synod/node/detail/plain/plain_identity.hpp"
-#include "synod/node/detail/plain/replica_group.hpp"
+#include "synod/runtime/node/admin_calls.hpp"
+#include "synod/runtime/plain/backup_source.hpp"
+#include "synod/runtime/plain/client_table.hpp"
+#include "synod/runtime/plain/plain_identity.hpp"
+#include "synod/runtime/plain/replica_group.hpp"
 #include "synod/sim/detail/simulated_member.hpp"
 #include "tests/sim/node/service.hpp"
 

@@ -3,7 +3,7 @@
 #include <utility>
 
 #include "synod/disk_machine.hpp"
-#include "synod/node/detail/call_adapter.hpp"
+#include "synod/runtime/calls/call_adapter.hpp"
 #include "synod/service/detail/erased_machine.hpp"
 #include "tests/sim/node/protocols.hpp"
 #include "tests/sim/node/typed_machines.hpp"

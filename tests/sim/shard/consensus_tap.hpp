@@ -10,7 +10,7 @@
 #include <utility>
 #include <vector>
 
-#include "synod/shard/detail/node/group_messages.hpp"
+#include "synod/runtime/shard/node/group_messages.hpp"
 #include "tests/sim/election_record.hpp"
 
 namespace synod::test::shard_sim {

@@ -13,7 +13,7 @@
 #include <utility>
 #include <vector>
 
-#include "synod/shard/detail/recovery/begin_recovery.hpp"
+#include "synod/runtime/shard/recovery/begin_recovery.hpp"
 #include "tests/sim/shard/oracle.hpp"
 
 namespace synod::test::shard_sim {

@@ -14,8 +14,8 @@
 #include <string_view>
 #include <vector>
 
+#include "synod/runtime/shard/log/node_records.hpp"
 #include "synod/service/detail/rejected_commands.hpp"
-#include "synod/shard/detail/node/node_records.hpp"
 #include "synod/sharded_cluster.hpp"
 #include "tests/sim/shard/oracle.hpp"
 

@@ -10,8 +10,8 @@
 #include <string>
 #include <utility>
 
-#include "synod/shard/log/file_device.hpp"
-#include "synod/shard/log/memory_storage.hpp"
+#include "synod/runtime/shard/log/file_device.hpp"
+#include "synod/runtime/shard/log/memory_storage.hpp"
 #include "synod/sim/detail/node_world.hpp"
 #include "tests/sim/volume.hpp"
 

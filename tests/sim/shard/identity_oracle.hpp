@@ -15,7 +15,7 @@
 #include <variant>
 #include <vector>
 
-#include "synod/shard/detail/network/node_network.hpp"
+#include "synod/runtime/shard/network/node_network.hpp"
 #include "synod/sim/detail/shard_hosts.hpp"
 #include "tests/sim/node/facts.hpp"
 #include "tests/sim/shard/consensus_tap.hpp"

@@ -6,7 +6,7 @@
 #include <cstddef>
 #include <cstdint>
 
-#include "synod/shard/options.hpp"
+#include "synod/service/sharded_options.hpp"
 #include "tests/sim/features.hpp"
 
 namespace synod::test::shard_sim {

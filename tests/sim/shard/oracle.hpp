@@ -12,7 +12,7 @@
 #include <utility>
 #include <vector>
 
-#include "synod/shard/detail/network/node_network.hpp"
+#include "synod/runtime/shard/network/node_network.hpp"
 #include "synod/sim/detail/shard_hosts.hpp"
 #include "tests/sim/shard/identity_oracle.hpp"
 #include "tests/sim/shard/workload.hpp"

@@ -9,8 +9,8 @@
 #include "synod/coordination/queue_machine.hpp"
 #include "synod/coordination/registry_machine.hpp"
 #include "synod/coordination/store_machine.hpp"
-#include "synod/shard/detail/machine/typed_shard.hpp"
-#include "synod/shard/detail/transactions/shard_state.hpp"
+#include "synod/runtime/shard/machine/shard_state.hpp"
+#include "synod/runtime/shard/machine/typed_shard.hpp"
 #include "synod/shard/sharded.hpp"
 #include "tests/sim/shard/ledger.hpp"
 

@@ -12,7 +12,7 @@
 #include <utility>
 #include <vector>
 
-#include "synod/shard/detail/recovery/begin_recovery.hpp"
+#include "synod/runtime/shard/recovery/begin_recovery.hpp"
 #include "synod/sim/detail/shard_hosts.hpp"
 
 namespace synod::test::shard_sim {

@@ -12,8 +12,8 @@
 #include <utility>
 #include <variant>
 
-#include "synod/shard/detail/calls/shard_calls.hpp"
-#include "synod/shard/detail/transactions/shard_state.hpp"
+#include "synod/runtime/shard/base/shard_calls.hpp"
+#include "synod/runtime/shard/machine/shard_state.hpp"
 
 namespace synod::test::shard_sim {
 

@@ -14,7 +14,7 @@
 #include <utility>
 #include <vector>
 
-#include "synod/shard/detail/calls/shard_key.hpp"
+#include "synod/runtime/shard/base/shard_key.hpp"
 #include "synod/shard/sharded.hpp"
 #include "tests/sim/shard/programs.hpp"
 #include "tests/sim/shard/taps.hpp"

@@ -14,15 +14,15 @@
 #include <utility>
 #include <vector>
 
-#include "synod/adapters/asio/detail/loopback_check.hpp"
-#include "synod/adapters/asio/detail/node_runner.hpp"
 #include "synod/base/abi.hpp"
 #include "synod/base/contract.hpp"
-#include "synod/node/detail/plain/peer_table.hpp"
 #include "synod/raft/description.hpp"
 #include "synod/replica/forwarded_request.hpp"
 #include "synod/replica/transport.hpp"
-#include "synod/wire/detail/peer_hooks.hpp"
+#include "synod/runtime/asio/loopback_check.hpp"
+#include "synod/runtime/asio/node_runner.hpp"
+#include "synod/runtime/plain/peer_table.hpp"
+#include "synod/runtime/wire/peer_hooks.hpp"
 #include "synod/wire/peer_address.hpp"
 #include "synod/wire/peer_handler.hpp"
 #include "synod/wire/peer_hello.hpp"

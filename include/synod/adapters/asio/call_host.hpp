@@ -24,10 +24,6 @@
 #include <utility>
 #include <vector>
 
-#include "synod/adapters/asio/detail/any_handler.hpp"
-#include "synod/adapters/asio/detail/blocked_signals.hpp"
-#include "synod/adapters/asio/detail/loop_host.hpp"
-#include "synod/adapters/asio/detail/loop_scheduler.hpp"
 #include "synod/base/abi.hpp"
 #include "synod/base/byte_queue.hpp"
 #include "synod/base/chrono.hpp"
@@ -35,15 +31,19 @@
 #include "synod/base/detail/linkage.hpp"
 #include "synod/consensus/payload.hpp"
 #include "synod/machine/session_nodes.hpp"
-#include "synod/node/call_limits.hpp"
-#include "synod/node/detail/call_router.hpp"
-#include "synod/node/node_list.hpp"
+#include "synod/runtime/asio/any_handler.hpp"
+#include "synod/runtime/asio/blocked_signals.hpp"
+#include "synod/runtime/asio/loop_host.hpp"
+#include "synod/runtime/asio/loop_scheduler.hpp"
+#include "synod/runtime/calls/call_limits.hpp"
+#include "synod/runtime/calls/call_router.hpp"
+#include "synod/runtime/calls/outstanding_calls.hpp"
+#include "synod/runtime/node/node_list.hpp"
+#include "synod/runtime/wire/single_line.hpp"
 #include "synod/service/call_target.hpp"
 #include "synod/service/call_type.hpp"
 #include "synod/service/load_metrics.hpp"
-#include "synod/service/outstanding_calls.hpp"
 #include "synod/service/service_options.hpp"
-#include "synod/wire/detail/single_line.hpp"
 
 namespace synod::inline SYNOD_ABI::adapters {
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSL-1.0
-// The sockets of remote clients. node/detail/plain/client_table.hpp has the protocol and the
+// The sockets of remote clients. runtime/plain/client_table.hpp has the protocol and the
 // decisions.
 #pragma once
 
@@ -18,18 +18,18 @@
 #include <vector>
 
 #include "synod/adapters/asio/call_host.hpp"
-#include "synod/adapters/asio/detail/node_runner.hpp"
-#include "synod/adapters/asio/detail/peer_acceptor.hpp"
-#include "synod/adapters/asio/detail/peer_connection.hpp"
-#include "synod/adapters/asio/detail/sockets.hpp"
-#include "synod/adapters/asio/encryption.hpp"
 #include "synod/base/abi.hpp"
 #include "synod/base/chrono.hpp"
-#include "synod/node/client_calls.hpp"
-#include "synod/node/detail/plain/client_table.hpp"
 #include "synod/replica/answer.hpp"
+#include "synod/runtime/asio/node_runner.hpp"
+#include "synod/runtime/asio/peer_acceptor.hpp"
+#include "synod/runtime/asio/peer_connection.hpp"
+#include "synod/runtime/asio/sockets.hpp"
+#include "synod/runtime/calls/client_calls.hpp"
+#include "synod/runtime/plain/client_table.hpp"
+#include "synod/runtime/wire/peer_frames.hpp"
+#include "synod/wire/encryption.hpp"
 #include "synod/wire/peer_address.hpp"
-#include "synod/wire/peer_frames.hpp"
 #include "synod/wire/peer_options.hpp"
 
 namespace synod::inline SYNOD_ABI::adapters {

@@ -15,12 +15,12 @@
 #include <string_view>
 #include <system_error>
 
-#include "synod/adapters/asio/detail/offline_recovery.hpp"
 #include "synod/adapters/files/data_log.hpp"
 #include "synod/adapters/random_bits.hpp"
 #include "synod/base/abi.hpp"
-#include "synod/node/checked_options.hpp"
-#include "synod/node/detail/plain/survivor_log.hpp"
+#include "synod/runtime/asio/offline_recovery.hpp"
+#include "synod/runtime/node/checked_options.hpp"
+#include "synod/runtime/plain/survivor_log.hpp"
 #include "synod/service/service_options.hpp"
 
 namespace synod::inline SYNOD_ABI {

@@ -16,22 +16,22 @@
 #include <utility>
 
 #include "synod/adapters/asio/asio_transport.hpp"
-#include "synod/adapters/asio/detail/any_handler.hpp"
-#include "synod/adapters/asio/detail/background_hasher.hpp"
-#include "synod/adapters/asio/detail/certificate_watch.hpp"
-#include "synod/adapters/asio/detail/node_runner.hpp"
-#include "synod/adapters/asio/detail/thread_background.hpp"
-#include "synod/adapters/asio/encryption.hpp"
-#include "synod/adapters/asio/snapshot_saver.hpp"
 #include "synod/base/abi.hpp"
-#include "synod/node/detail/large_snapshots.hpp"
-#include "synod/node/detail/plain/cluster_member.hpp"
+#include "synod/runtime/asio/any_handler.hpp"
+#include "synod/runtime/asio/background_hasher.hpp"
+#include "synod/runtime/asio/certificate_watch.hpp"
+#include "synod/runtime/asio/node_runner.hpp"
+#include "synod/runtime/asio/snapshot_saver.hpp"
+#include "synod/runtime/asio/thread_background.hpp"
+#include "synod/runtime/node/large_snapshots.hpp"
+#include "synod/runtime/plain/cluster_member.hpp"
 #include "synod/service/metrics.hpp"
 #include "synod/service/raft_on_any_log.hpp"
+#include "synod/wire/encryption.hpp"
 
 namespace synod::inline SYNOD_ABI::adapters {
 
-/// A `cluster_member` (node/detail/plain/cluster_member.hpp, which describes `Owner` and the other
+/// A `cluster_member` (runtime/plain/cluster_member.hpp, which describes `Owner` and the other
 /// member functions) on an Asio loop, with TLS and with snapshots and state hashes in the
 /// background.
 template <class Machine, class Owner, log_protocol Core = raft::core<raft_on_any_log>>

@@ -16,11 +16,11 @@
 #include <utility>
 
 #include "synod/adapters/asio/call_host.hpp"
-#include "synod/adapters/asio/detail/any_handler.hpp"
-#include "synod/adapters/asio/detail/host_runner.hpp"
 #include "synod/base/abi.hpp"
 #include "synod/base/contract.hpp"
 #include "synod/base/detail/linkage.hpp"
+#include "synod/runtime/asio/any_handler.hpp"
+#include "synod/runtime/asio/host_runner.hpp"
 
 namespace synod::inline SYNOD_ABI::adapters {
 

@@ -17,11 +17,11 @@
 #include <vector>
 
 #include "synod/adapters/asio/call_host.hpp"
-#include "synod/adapters/asio/detail/backup_taker.hpp"
 #include "synod/base/abi.hpp"
 #include "synod/machine/sessions.hpp"
-#include "synod/node/node_reports.hpp"
-#include "synod/node/service_tuning.hpp"
+#include "synod/runtime/asio/backup_taker.hpp"
+#include "synod/runtime/node/node_reports.hpp"
+#include "synod/runtime/plain/service_tuning.hpp"
 #include "synod/service/any_log.hpp"
 #include "synod/service/go_on_alone.hpp"
 #include "synod/service/metrics.hpp"
@@ -29,7 +29,7 @@
 #include "synod/wire/peer_address.hpp"
 
 #if !defined(SYNOD_SEPARATE_COMPILATION)
-#include "synod/adapters/asio/detail/backup_runner.hpp"
+#include "synod/runtime/asio/backup_runner.hpp"
 #endif
 
 namespace synod::inline SYNOD_ABI {

@@ -19,8 +19,8 @@
 
 #include "synod/adapters/detail/backup_file.hpp"
 #include "synod/base/abi.hpp"
+#include "synod/runtime/shard/backup/image_transfer.hpp"
 #include "synod/service/era_options.hpp"
-#include "synod/shard/detail/backup/image_transfer.hpp"
 #include "synod/shard/sharded.hpp"
 
 namespace synod::inline SYNOD_ABI {

@@ -20,7 +20,7 @@
 #include "synod/adapters/random_bits.hpp"
 #include "synod/base/abi.hpp"
 #include "synod/base/any_duration.hpp"
-#include "synod/shard/log/file_device.hpp"
+#include "synod/runtime/shard/log/file_device.hpp"
 
 namespace synod::inline SYNOD_ABI::adapters {
 

@@ -22,13 +22,13 @@
 #include <utility>
 #include <vector>
 
-#include "synod/adapters/asio/encryption.hpp"
 #include "synod/adapters/openssl/certificates.hpp"
 #include "synod/adapters/openssl/detail/certificate_names.hpp"
 #include "synod/adapters/openssl/detail/session_tickets.hpp"
 #include "synod/adapters/openssl/detail/tls_trust.hpp"
 #include "synod/base/abi.hpp"
 #include "synod/base/mutant.hpp"
+#include "synod/wire/encryption.hpp"
 #include "synod/wire/peer_hello.hpp"
 
 namespace synod::inline SYNOD_ABI::adapters {

@@ -12,10 +12,10 @@
 #include <string>
 #include <string_view>
 
-#include "synod/adapters/asio/encryption.hpp"
 #include "synod/base/abi.hpp"
 #include "synod/base/any_duration.hpp"
 #include "synod/service/service_options.hpp"
+#include "synod/wire/encryption.hpp"
 
 namespace synod::inline SYNOD_ABI {
 

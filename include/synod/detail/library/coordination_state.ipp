@@ -3,7 +3,7 @@
 #pragma once
 
 #include "synod/coordination/machine.hpp"
-#include "synod/service/any_typed_machine.hpp"
+#include "synod/runtime/calls/any_typed_machine.hpp"
 #include "synod/service/detail/erased_machine.hpp"
 
 namespace synod::inline SYNOD_ABI::detail {

@@ -2,4 +2,4 @@
 // The nodes of all local clusters.
 #pragma once
 
-#include "synod/service/detail/local_nodes.ipp"
+#include "synod/runtime/plain/local_nodes.ipp"

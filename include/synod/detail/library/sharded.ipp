@@ -2,8 +2,8 @@
 // The node and the client of all sharded services.
 #pragma once
 
-#include "synod/adapters/asio/detail/sharded_client_host.hpp"
-#include "synod/adapters/asio/detail/sharded_node_host.hpp"
+#include "synod/runtime/asio/sharded_client_host.hpp"
+#include "synod/runtime/asio/sharded_node_host.hpp"
 
 namespace synod::inline SYNOD_ABI {
 

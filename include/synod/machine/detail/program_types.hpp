@@ -39,7 +39,7 @@ inline constexpr type_node const* response_node = &node_of<T>::value;
 template <>
 inline constexpr type_node const* response_node<void> = &node_of<retired>::value;  // no members
 
-/// Follows `call_prepare` in shard/detail/transactions/transaction_hooks.hpp.
+/// Follows `call_prepare` in runtime/shard/machine/transaction_hooks.hpp.
 template <class Returned>
 constexpr type_node const* vote_node() {
   if constexpr (requires { typename Returned::synod_vote_type; }) {

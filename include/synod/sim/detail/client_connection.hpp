@@ -11,7 +11,7 @@
 #include <vector>
 
 #include "synod/base/abi.hpp"
-#include "synod/service/outstanding_calls.hpp"
+#include "synod/runtime/calls/outstanding_calls.hpp"
 #include "synod/sim/typed_model.hpp"
 
 namespace synod::inline SYNOD_ABI::detail {

@@ -26,7 +26,7 @@
 #include "synod/machine/calls.hpp"
 #include "synod/machine/disk_machine.hpp"
 #include "synod/machine/typed_machine.hpp"
-#include "synod/service/any_typed_machine.hpp"
+#include "synod/runtime/calls/any_typed_machine.hpp"
 #include "synod/service/detail/erased_machine.hpp"
 #include "synod/sim/typed_model.hpp"
 

@@ -19,10 +19,10 @@
 #include <vector>
 
 #include "synod/base/abi.hpp"
-#include "synod/service/any_typed_machine.hpp"
+#include "synod/runtime/calls/any_typed_machine.hpp"
+#include "synod/runtime/shard/transactions/call_observer.hpp"
+#include "synod/runtime/wire/single_line.hpp"
 #include "synod/service/service_options.hpp"
-#include "synod/shard/detail/calls/call_observer.hpp"
-#include "synod/wire/detail/single_line.hpp"
 
 namespace synod::inline SYNOD_ABI::detail::sharding {
 

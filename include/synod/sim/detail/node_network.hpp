@@ -18,7 +18,7 @@
 #include <vector>
 
 #include "synod/base/abi.hpp"
-#include "synod/node/detail/node_driver.hpp"
+#include "synod/runtime/node/node_driver.hpp"
 #include "synod/sim/detail/node_world.hpp"
 #include "synod/sim/detail/simulated_driver.hpp"
 

@@ -17,8 +17,8 @@
 #include <utility>
 
 #include "synod/base/abi.hpp"
-#include "synod/node/detail/disk_host.hpp"
-#include "synod/node/detail/state_hasher.hpp"
+#include "synod/runtime/disk/disk_host.hpp"
+#include "synod/runtime/node/state_hasher.hpp"
 #include "synod/sim/detail/disk_testing.hpp"
 #include "synod/sim/detail/node_disk.hpp"
 #include "synod/sim/detail/node_network.hpp"

@@ -16,7 +16,7 @@
 
 #include "synod/base/abi.hpp"
 #include "synod/machine/sessions.hpp"
-#include "synod/service/any_typed_machine.hpp"
+#include "synod/runtime/calls/any_typed_machine.hpp"
 #include "synod/service/outstanding_call.hpp"
 #include "synod/sim/detail/disk_testing.hpp"
 #include "synod/sim/detail/node_disk.hpp"

@@ -15,10 +15,10 @@
 
 #include "synod/base/abi.hpp"
 #include "synod/consensus/log_protocol.hpp"
-#include "synod/node/detail/plain/replica_group.hpp"
 #include "synod/raft/core.hpp"
-#include "synod/service/any_typed_machine.hpp"
-#include "synod/service/outstanding_calls.hpp"
+#include "synod/runtime/calls/any_typed_machine.hpp"
+#include "synod/runtime/calls/outstanding_calls.hpp"
+#include "synod/runtime/plain/replica_group.hpp"
 #include "synod/service/raft_on_any_log.hpp"
 #include "synod/sim/detail/node_network.hpp"
 #include "synod/sim/detail/node_world.hpp"

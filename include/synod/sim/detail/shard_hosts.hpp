@@ -18,8 +18,8 @@
 #include <vector>
 
 #include "synod/base/abi.hpp"
-#include "synod/shard/log/memory_storage.hpp"
-#include "synod/shard/options.hpp"
+#include "synod/runtime/shard/log/memory_storage.hpp"
+#include "synod/service/sharded_options.hpp"
 #include "synod/sim/detail/shard_process.hpp"
 
 namespace synod::inline SYNOD_ABI::detail::sharding {

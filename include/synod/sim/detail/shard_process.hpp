@@ -11,9 +11,9 @@
 
 #include "synod/base/abi.hpp"
 #include "synod/base/contract.hpp"
+#include "synod/runtime/shard/calls/shard_client.hpp"
+#include "synod/runtime/shard/node/shard_node.hpp"
 #include "synod/service/detail/scheduler.hpp"
-#include "synod/shard/detail/calls/shard_client.hpp"
-#include "synod/shard/detail/node/shard_node.hpp"
 #include "synod/sim/detail/node_network.hpp"
 #include "synod/sim/detail/simulated_driver.hpp"
 

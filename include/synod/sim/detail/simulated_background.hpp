@@ -14,8 +14,8 @@
 #include <vector>
 
 #include "synod/base/abi.hpp"
-#include "synod/node/detail/large_snapshots.hpp"
 #include "synod/replica/frozen_snapshot.hpp"
+#include "synod/runtime/node/large_snapshots.hpp"
 #include "synod/sim/detail/simulated_driver.hpp"
 
 namespace synod::inline SYNOD_ABI::detail::node_sim {

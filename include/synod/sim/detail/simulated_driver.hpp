@@ -11,7 +11,7 @@
 #include <span>
 
 #include "synod/base/abi.hpp"
-#include "synod/node/detail/alarm_queue.hpp"
+#include "synod/runtime/node/alarm_queue.hpp"
 #include "synod/sim/clock.hpp"
 #include "synod/sim/detail/node_world.hpp"
 

@@ -10,7 +10,7 @@
 #include <utility>
 
 #include "synod/base/abi.hpp"
-#include "synod/node/detail/plain/cluster_member.hpp"
+#include "synod/runtime/plain/cluster_member.hpp"
 #include "synod/sim/detail/simulated_background.hpp"
 
 namespace synod::inline SYNOD_ABI::detail::node_sim {

@@ -3,6 +3,6 @@
 #pragma once
 
 #include "synod/adapters/asio/detail/call_host.ipp"
-#include "synod/adapters/asio/detail/host_runner.ipp"
-#include "synod/adapters/asio/detail/loop_host.ipp"
-#include "synod/adapters/asio/detail/loop_scheduler.ipp"
+#include "synod/runtime/asio/host_runner.ipp"
+#include "synod/runtime/asio/loop_host.ipp"
+#include "synod/runtime/asio/loop_scheduler.ipp"

@@ -19,16 +19,16 @@
 #include <vector>
 
 #include "synod/adapters/asio/client_host.hpp"
-#include "synod/adapters/asio/detail/admin_backend.hpp"
 #include "synod/adapters/asio/running_host.hpp"
 #include "synod/adapters/detail/backup_file.hpp"
 #include "synod/adapters/random_bits.hpp"
 #include "synod/base/abi.hpp"
-#include "synod/node/detail/admin_calls.hpp"
-#include "synod/node/detail/node_edit.hpp"
+#include "synod/runtime/asio/admin_backend.hpp"
+#include "synod/runtime/node/admin_calls.hpp"
+#include "synod/runtime/node/degradation.hpp"
+#include "synod/runtime/node/node_edit.hpp"
 #include "synod/service/byte_calls.hpp"
 #include "synod/service/detail/channel.hpp"
-#include "synod/service/detail/degradation.hpp"
 #include "synod/service/detail/erased_machine.hpp"
 
 namespace synod::inline SYNOD_ABI::adapters::detail {

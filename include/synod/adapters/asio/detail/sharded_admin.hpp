@@ -15,12 +15,12 @@
 #include <utility>
 #include <vector>
 
-#include "synod/adapters/asio/detail/admin_backend.hpp"
 #include "synod/adapters/asio/running_host.hpp"
 #include "synod/adapters/files/sharded_backup.hpp"
 #include "synod/base/abi.hpp"
-#include "synod/node/detail/admin_calls.hpp"
-#include "synod/service/detail/degradation.hpp"
+#include "synod/runtime/asio/admin_backend.hpp"
+#include "synod/runtime/node/admin_calls.hpp"
+#include "synod/runtime/node/degradation.hpp"
 #include "synod/sharded_client.hpp"
 
 namespace synod::inline SYNOD_ABI::adapters::detail {

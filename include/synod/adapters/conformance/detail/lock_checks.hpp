@@ -18,7 +18,7 @@
 
 #include "synod/adapters/conformance/detail/harness.hpp"
 #include "synod/base/abi.hpp"
-#include "synod/wire/detail/single_line.hpp"
+#include "synod/runtime/wire/single_line.hpp"
 
 namespace synod::inline SYNOD_ABI::adapters::detail::conformance {
 

@@ -12,10 +12,10 @@
 #include <string_view>
 #include <utility>
 
-#include "synod/adapters/asio/detail/client_loop.hpp"
 #include "synod/adapters/detail/lock_engine/claim_table.hpp"
 #include "synod/adapters/detail/lock_engine/counters.hpp"
 #include "synod/base/abi.hpp"
+#include "synod/runtime/asio/client_loop.hpp"
 #include "synod/service/service_options.hpp"
 
 namespace synod::inline SYNOD_ABI::adapters::detail::remote {

@@ -22,8 +22,8 @@
 #include "synod/adapters/http/detail/transfers.hpp"
 #include "synod/base/abi.hpp"
 #include "synod/base/detail/backoff.hpp"
+#include "synod/runtime/wire/single_line.hpp"
 #include "synod/service/service_options.hpp"
-#include "synod/wire/detail/single_line.hpp"
 #include "synod/wire/peer_address.hpp"
 
 namespace synod::inline SYNOD_ABI::adapters::detail::remote {

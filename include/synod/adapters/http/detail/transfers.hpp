@@ -22,11 +22,11 @@
 #include <utility>
 #include <vector>
 
-#include "synod/adapters/asio/detail/blocked_signals.hpp"
 #include "synod/adapters/backend_tls.hpp"
 #include "synod/adapters/detail/lock_engine/text.hpp"
 #include "synod/base/abi.hpp"
 #include "synod/base/time.hpp"
+#include "synod/runtime/asio/blocked_signals.hpp"
 #include "synod/service/cancellation.hpp"
 
 namespace synod::inline SYNOD_ABI::adapters::detail::remote {

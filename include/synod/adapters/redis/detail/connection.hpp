@@ -24,13 +24,13 @@
 #include <utility>
 #include <vector>
 
-#include "synod/adapters/asio/detail/any_handler.hpp"
-#include "synod/adapters/asio/detail/client_loop.hpp"
-#include "synod/adapters/asio/detail/name_lookup.hpp"
-#include "synod/adapters/asio/detail/tcp_connector.hpp"
 #include "synod/adapters/redis/detail/statuses.hpp"
 #include "synod/adapters/redis/redis_options.hpp"
 #include "synod/base/abi.hpp"
+#include "synod/runtime/asio/any_handler.hpp"
+#include "synod/runtime/asio/client_loop.hpp"
+#include "synod/runtime/asio/name_lookup.hpp"
+#include "synod/runtime/asio/tcp_connector.hpp"
 #include "synod/wire/peer_address.hpp"
 
 namespace synod::inline SYNOD_ABI::adapters::detail {

@@ -16,7 +16,6 @@
 #include <string>
 #include <utility>
 
-#include "synod/adapters/asio/detail/client_loop.hpp"
 #include "synod/adapters/random_bits.hpp"
 #include "synod/adapters/redis/detail/connection.hpp"
 #include "synod/adapters/redis/detail/script.hpp"
@@ -26,6 +25,7 @@
 #include "synod/base/abi.hpp"
 #include "synod/base/detail/backoff.hpp"
 #include "synod/base/mutant.hpp"
+#include "synod/runtime/asio/client_loop.hpp"
 #include "synod/service/operation.hpp"
 
 namespace synod::inline SYNOD_ABI::adapters::detail {

@@ -1,0 +1,46 @@
+// SPDX-License-Identifier: BSL-1.0
+// Reloads a node's certificates, and tells when they have expired.
+#pragma once
+
+#include "synod/base/detail/suspend_macros.inc"
+
+#include <cstdint>
+#include <ctime>
+#include <string>
+
+#include "synod/base/abi.hpp"
+#include "synod/runtime/node/alarm_queue.hpp"
+#include "synod/wire/encryption.hpp"
+
+namespace synod::inline SYNOD_ABI::adapters::detail {
+
+class certificate_watch {
+ public:
+  /// `tls` is null, or outlives the watch.
+  certificate_watch(alarm_queue& alarms, encryption* tls) : alarms_(alarms), tls_(tls) {}
+
+  void start() {
+    if (tls_ == nullptr) return;
+    tls_->look();
+    alarm_.set(alarms_.now() + seconds(1));
+  }
+  void stop() { alarm_.cancel(); }
+
+  /// In Unix time; 0 without a certificate.
+  std::uint64_t expires_at() const noexcept { return tls_ != nullptr ? tls_->expires_at() : 0; }
+  /// Why `/readyz` fails: the certificate, or else `otherwise`.
+  std::string unready(std::string const& otherwise) const {
+    bool const has_expired =
+        expires_at() != 0 && expires_at() < static_cast<std::uint64_t>(std::time(nullptr));
+    return has_expired ? "its certificate has expired" : otherwise;
+  }
+
+ private:
+  alarm_queue& alarms_;
+  encryption* tls_;
+  alarm_queue::alarm alarm_{alarms_, [this] { start(); }};
+};
+
+}  // namespace synod::inline SYNOD_ABI::adapters::detail
+
+#include "synod/base/detail/restore_macros.inc"

@@ -1,0 +1,92 @@
+// SPDX-License-Identifier: BSL-1.0
+// What every node and client has on an Asio loop: timers, events, failure and stopping.
+#pragma once
+
+#include "synod/base/detail/suspend_macros.inc"
+
+#include <boost/asio/io_context.hpp>
+#include <chrono>
+#include <functional>
+#include <memory>
+#include <mutex>
+#include <string>
+#include <string_view>
+#include <utility>
+
+#include "synod/base/abi.hpp"
+#include "synod/base/chrono.hpp"
+#include "synod/base/detail/linkage.hpp"
+#include "synod/runtime/asio/any_handler.hpp"
+#include "synod/runtime/asio/loop_scheduler.hpp"
+#include "synod/service/detail/service_error.hpp"
+
+namespace synod::inline SYNOD_ABI::adapters::detail {
+
+/// From any thread. The owner is kept alive during the task, which is dropped if it is gone.
+template <class Owner>
+void post_while_alive(boost::asio::io_context& loop, std::weak_ptr<Owner> owner, auto task) {
+  detail::post_to(loop, [weak = std::move(owner), run = std::move(task)] {
+    if (auto const alive = weak.lock()) run();
+  });
+}
+
+/// Owned by a `shared_ptr`. Its virtual functions are inline, for the reason in `loop_scheduler`.
+class loop_host {
+ public:
+  // --- from any thread ---
+
+  synod::detail::scheduler& host_timers() const noexcept { return *scheduler_; }
+  /// Why it stopped by itself; empty while it runs, and after a requested stop.
+  std::string failure() const;
+
+  // --- in the loop's thread ---
+
+  /// Gets ready to stop, and then calls `ready`, perhaps at once. Calls in flight continue.
+  virtual void prepare_to_stop(std::function<void()> const& ready) { ready(); }
+  /// Before a `stop` that cannot wait.
+  virtual void revoke_leases_now() {
+    if (!is_stopped_) scheduler_->stopping.cancel();
+  }
+  /// Ends all calls and closes everything before it returns.
+  void stop();
+
+ protected:
+  loop_host(boost::asio::io_context& loop, std::function<void(std::string_view)> events);
+  ~loop_host() = default;
+
+  static instant now() { return from_chrono(std::chrono::steady_clock::now()); }
+
+  /// Closes connections: nobody is served any more.
+  virtual void end() noexcept = 0;
+  /// Writes and closes files, which may take long. All callers have been told.
+  virtual void close() noexcept {}
+  /// The part of `stop` before `close`.
+  virtual void end_calls_and_timers() {
+    end();
+    scheduler_->stop();
+  }
+
+  void say(std::string_view event) const;
+  std::function<void(std::string_view)> event_sink() const;
+  /// Stops after the current event.
+  void fail(std::string const& why, failure_kind kind);
+
+  boost::asio::io_context& loop_;
+  std::shared_ptr<loop_scheduler> scheduler_;
+  maybe_error failure_;  // other threads need the mutex
+  bool is_stopped_ = false;
+
+ private:
+  virtual std::weak_ptr<loop_host> weak_loop_host() = 0;
+
+  std::function<void(std::string_view)> events_;
+  mutable std::mutex failure_mutex_;
+};
+
+}  // namespace synod::inline SYNOD_ABI::adapters::detail
+
+#if !defined(SYNOD_SEPARATE_COMPILATION)
+#include "synod/runtime/asio/loop_host.ipp"
+#endif
+
+#include "synod/base/detail/restore_macros.inc"

@@ -1,0 +1,38 @@
+// SPDX-License-Identifier: BSL-1.0
+// Keeps a listener without authentication off the network, unless that is declared trusted.
+#pragma once
+
+#include "synod/base/detail/suspend_macros.inc"
+
+#include <algorithm>
+#include <boost/asio/io_context.hpp>
+#include <string>
+
+#include "synod/base/abi.hpp"
+#include "synod/runtime/asio/name_lookup.hpp"
+#include "synod/wire/peer_address.hpp"
+
+namespace synod::inline SYNOD_ABI::adapters::detail {
+
+/// Blocks while it resolves the host. One that cannot be resolved cannot be bound either.
+inline bool is_loopback(boost::asio::io_context& loop, peer_address const& at) {
+  auto const found = boost::asio::use_service<lookup_service>(loop).look_up(at.host, at.port);
+  return std::all_of(found.endpoints.begin(), found.endpoints.end(), [](auto const& each) {
+    namespace ip = boost::asio::ip;
+    ip::address const address = each.address();
+    return address.is_v6() && address.to_v6().is_v4_mapped()
+               ? ip::make_address_v4(ip::v4_mapped, address.to_v6()).is_loopback()
+               : address.is_loopback();
+  });
+}
+
+/// `authentication` names the options that would protect the listener.
+inline std::string open_listener_text(peer_address const& at, std::string const& authentication) {
+  return to_text(at) + " is not a loopback address, and would serve anyone who reaches it. Set " +
+         authentication + ", or declare that everyone on that network is trusted with " +
+         "`trusts_network`";
+}
+
+}  // namespace synod::inline SYNOD_ABI::adapters::detail
+
+#include "synod/base/detail/restore_macros.inc"

@@ -1,0 +1,52 @@
+// SPDX-License-Identifier: BSL-1.0
+// Runs a `shard_client` on an Asio loop.
+#pragma once
+
+#include "synod/base/detail/suspend_macros.inc"
+
+#include <cstdint>
+#include <memory>
+
+#include "synod/base/abi.hpp"
+#include "synod/runtime/asio/node_runner.hpp"
+#include "synod/runtime/asio/sharded_host.hpp"
+#include "synod/runtime/shard/calls/shard_client.hpp"
+
+namespace synod::inline SYNOD_ABI::adapters::detail {
+
+class sharded_client_host final : public sharded_host {
+ public:
+  sharded_client_host(boost::asio::io_context& loop, client_options const& options,
+                      sharding::local_program const& machine)
+      : sharded_host(loop, options.events),
+        tls_(detail::open(options.tls, false, event_sink())),
+        runner_(std::make_shared<node_runner>(loop)),
+        client_(runner_->node(), host_timers(), with_own_events(options), machine, tls_.get()) {
+    client_.start();
+  }
+
+  sharding::shard_calls& router() const override { return client_.calls(); }
+
+ private:
+  client_options with_own_events(client_options options) {
+    options.events = event_sink();
+    return options;
+  }
+
+  void end() noexcept override { client_.stop(); }
+
+  std::shared_ptr<encryption> tls_;
+  std::shared_ptr<node_runner> runner_;
+  sharding::shard_client client_;
+};
+
+template <class Host>
+std::shared_ptr<loop_host> start_sharded_client(boost::asio::io_context& loop,
+                                                client_options const& options,
+                                                sharding::local_program const& machine) {
+  return std::make_shared<Host>(loop, options, machine);
+}
+
+}  // namespace synod::inline SYNOD_ABI::adapters::detail
+
+#include "synod/base/detail/restore_macros.inc"

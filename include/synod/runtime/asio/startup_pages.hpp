@@ -1,0 +1,47 @@
+// SPDX-License-Identifier: BSL-1.0
+// Answers `/livez` while a node is starting, and its loop does not run yet.
+#pragma once
+
+#include "synod/base/detail/suspend_macros.inc"
+
+#include <memory>
+#include <string>
+
+#include "synod/base/abi.hpp"
+#include "synod/runtime/asio/background_worker.hpp"
+#include "synod/runtime/asio/status_pages.hpp"
+#include "synod/wire/peer_address.hpp"
+
+namespace synod::inline SYNOD_ABI::adapters::detail {
+
+/// Holds the address for as long as it exists. If that is taken, the node reports it later.
+class startup_pages {
+ public:
+  explicit startup_pages(peer_address const& at) {
+    if (pages_->listen(at)) return;
+    pages_->begin();
+    thread_.start_thread([this] { loop_.run(); }, true);
+  }
+  startup_pages(startup_pages const&) = delete;
+  startup_pages& operator=(startup_pages const&) = delete;
+  ~startup_pages() {  // NOLINT(bugprone-exception-escape): closing sockets does not throw
+    loop_.stop();
+    thread_.finish();
+    pages_->stop();
+  }
+
+ private:
+  static std::string no_metrics() { return {}; }
+  static std::string unready() {
+    return "starting: the database is being opened or brought up to date";
+  }
+
+  boost::asio::io_context loop_{1};
+  std::shared_ptr<status_pages> pages_ =
+      std::make_shared<status_pages>(loop_, status_pages::host{no_metrics, unready});
+  background_worker thread_;
+};
+
+}  // namespace synod::inline SYNOD_ABI::adapters::detail
+
+#include "synod/base/detail/restore_macros.inc"

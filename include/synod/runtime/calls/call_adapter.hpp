@@ -1,0 +1,127 @@
+// SPDX-License-Identifier: BSL-1.0
+// Rewrites typed calls on their way into a log, so that every replica reads the same values.
+// An empty result always means that nothing changes.
+#pragma once
+
+#include "synod/base/detail/suspend_macros.inc"
+
+#include <cstddef>
+#include <cstdint>
+#include <span>
+#include <utility>
+#include <vector>
+
+#include "synod/base/abi.hpp"
+#include "synod/base/mutant.hpp"
+#include "synod/consensus/payload.hpp"
+#include "synod/machine/detail/append.hpp"
+#include "synod/machine/session_commands.hpp"
+#include "synod/runtime/calls/call_catalog.hpp"
+#include "synod/runtime/calls/proposal_filter.hpp"
+
+namespace synod::inline SYNOD_ABI::detail {
+
+/// `scanned` is of `call`, and `type` its type.
+inline std::vector<std::byte> encode_scanned(std::span<std::byte const> call, type_view type,
+                                             scanned_call const& scanned) {
+  bool const is_struct = type.kind() == type_kind::open;
+  std::vector<std::byte> bytes(sizeof(call_number) + (is_struct ? scanned.head.size() : 0));
+  byte_writer to{bytes.data()};
+  to.put(static_cast<call_number>(number_of_call(call)));
+  if (is_struct) scanned.head.put(to);
+  bytes.insert(bytes.end(), scanned.members.begin(), scanned.members.end());
+  if (!is_struct && scanned.head.form != call_form::trimmed)
+    bytes.push_back(static_cast<std::byte>(scanned.head.form));
+  return bytes;
+}
+
+/// What a node makes of the calls that it proposes. `Machine` is an `any_typed_machine`.
+template <class Machine>
+struct call_adapter {
+  call_catalog const& calls;
+  Machine const& machine;
+  std::size_t max_bytes = SIZE_MAX;
+
+  /// Supplies the members that an older caller has left out. A call with invalid keys loses all its
+  /// members, so that no later program takes it for one that was executed; so does one that
+  /// outgrows `max_bytes`.
+  std::vector<std::byte> operator()(std::span<std::byte const> call) const {
+    call_catalog::entry const* const found = calls.find(call);
+    if (found == nullptr) return {};
+    call_head head;
+    if (found->members != 0 && !head.get(call.subspan(sizeof(call_number)))) return {};
+    bool const is_short =
+        SYNOD_MUTANT(short_calls_reach_the_log, head.count < found->members, false);
+    if (!is_short && SYNOD_MUTANT(invalid_keys_reach_the_log, !found->has_keys, true)) return {};
+    std::vector<std::byte> whole = machine.completed(call);
+    if (whole.empty() || (is_short && whole.size() > max_bytes)) return {call[0], call[1]};
+    if (!is_short) return {};
+    if (head.form == call_form::trimmed) head.form = call_form::completed;
+    head.count = static_cast<std::uint8_t>(found->members);
+    byte_writer to{whole.data() + sizeof(call_number)};
+    head.put(to);
+    return whole;
+  }
+};
+
+/// Replaces parts of `original` that follow their length, from front to back.
+class field_editor {
+ public:
+  explicit field_editor(std::span<std::byte const> original) noexcept : rest_(original) {}
+
+  void replace(std::span<std::byte const> field, std::vector<std::byte> const& by) {
+    if (by.empty()) return;
+    edited_.insert(edited_.end(), rest_.data(), field.data() - sizeof(length_field));
+    machine::detail::append(edited_, std::span{by});
+    rest_ = rest_.subspan(static_cast<std::size_t>(field.data() - rest_.data()) + field.size());
+  }
+  std::vector<std::byte> finish() {
+    if (!edited_.empty()) edited_.insert(edited_.end(), rest_.begin(), rest_.end());
+    return std::move(edited_);
+  }
+
+ private:
+  std::span<std::byte const> rest_;
+  std::vector<std::byte> edited_;
+};
+
+/// Passes the command of each entry to `adapt`.
+std::vector<std::byte> adapted_entries(payload entries, auto const& adapt) {
+  constexpr std::size_t request_head = 1 + encoded_size(machine::session_request{});
+  constexpr std::size_t direct_head = 1 + encoded_size(machine::session_direct{});
+  static_assert(entry_header_bytes == sizeof(length_field));
+  field_editor all{entries.bytes};
+  for (payload_reader each{entries}; !each.done();) {
+    auto const stamped = each.next();
+    if (stamped.empty()) continue;
+    auto const entry = machine::detail::without_stamp(stamped);
+    auto const verb = static_cast<machine::session_verb>(entry.front());
+    std::size_t const head = verb == machine::session_verb::request  ? request_head
+                             : verb == machine::session_verb::direct ? direct_head
+                                                                     : entry.size();
+    std::vector<std::byte> command;
+    if (head < entry.size()) command = adapt(entry.subspan(head));
+    if (!command.empty() &&
+        decode<std::span<std::byte const>>(entry.subspan(head - sizeof(length_field)))) {
+      field_editor one{stamped};
+      one.replace(entry.subspan(head), command);
+      all.replace(stamped, one.finish());
+    }
+  }
+  return all.finish();
+}
+
+/// Entries that have grown may no longer fit a proposal. Their sender repeats the rest.
+payload fitting_prefix(payload entries, std::size_t max_bytes, auto const& respond) {
+  auto const defers = [&](std::uint32_t offset, std::span<std::byte const> entry,
+                          std::size_t bytes) {
+    if (offset == 0 || bytes + framed_bytes(entry.size()) <= max_bytes) return false;
+    respond(answer{outcome::superseded, offset, {}, refusal::stopped, {}});
+    return true;
+  };
+  return adapters::detail::admitted_prefix(entries, defers, respond);
+}
+
+}  // namespace synod::inline SYNOD_ABI::detail
+
+#include "synod/base/detail/restore_macros.inc"

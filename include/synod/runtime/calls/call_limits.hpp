@@ -1,0 +1,32 @@
+// SPDX-License-Identifier: BSL-1.0
+// Limits on the calls that wait in one process.
+#pragma once
+
+#include "synod/base/detail/suspend_macros.inc"
+
+#include <cstddef>
+#include <cstdint>
+
+#include "synod/base/abi.hpp"
+#include "synod/base/time.hpp"
+#include "synod/runtime/calls/session_pool.hpp"
+
+namespace synod::inline SYNOD_ABI::adapters {
+
+/// Of the calls that wait in one host.
+struct call_limits {
+  duration timeout;
+  std::size_t max_calls = 0;
+  std::size_t max_call_bytes = std::size_t{1} << 20;      ///< of one
+  std::size_t max_waiting_bytes = std::size_t{64} << 20;  ///< of all
+  session_use sessions = {};
+};
+
+namespace detail {
+/// A session expires after this much replicated time without a command.
+inline constexpr duration call_session_timeout = seconds(60);
+}  // namespace detail
+
+}  // namespace synod::inline SYNOD_ABI::adapters
+
+#include "synod/base/detail/restore_macros.inc"

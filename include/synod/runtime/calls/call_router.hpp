@@ -1,0 +1,309 @@
+// SPDX-License-Identifier: BSL-1.0
+// The call path of every node and client: limits, an inbox for other threads, cancellation, and the
+// delivery of outcomes. A plain service has one route, and a sharded one has one for each group in
+// use.
+#pragma once
+
+#include "synod/base/detail/suspend_macros.inc"
+
+#include <algorithm>
+#include <array>
+#include <atomic>
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <mutex>
+#include <span>
+#include <utility>
+#include <vector>
+
+#include "synod/base/abi.hpp"
+#include "synod/runtime/calls/call_limits.hpp"
+#include "synod/runtime/calls/outstanding_calls.hpp"
+#include "synod/service/call_target.hpp"
+#include "synod/service/call_type.hpp"
+
+namespace synod::inline SYNOD_ABI::adapters::detail {
+
+class call_usage {
+ public:
+  /// If queries count separately from commands, held ones cannot lock out any command.
+  explicit call_usage(bool separates_queries) noexcept : separates_queries_(separates_queries) {}
+
+  std::size_t calls() const noexcept { return pools_[0].calls + pools_[1].calls; }
+  /// Counts the call. Returns whether `1 / parts` of `scale` times the limits had room for it.
+  bool take(outstanding_call const& call, call_limits const& limits, std::uint64_t parts = 1,
+            std::uint64_t scale = 1) noexcept {
+    pool& used = pool_of(call);
+    std::uint64_t const others = used.calls++;
+    std::uint64_t const bytes = used.bytes.fetch_add(call.bytes);
+    return others * parts / scale < limits.max_calls &&
+           bytes * parts / scale <= limits.max_waiting_bytes;
+  }
+  void give_back(outstanding_call const& call) noexcept {
+    --pool_of(call).calls;
+    pool_of(call).bytes -= call.bytes;
+  }
+
+ private:
+  struct pool {
+    std::atomic<std::size_t> calls{0};
+    std::atomic<std::size_t> bytes{0};
+  };
+  pool& pool_of(outstanding_call const& call) noexcept {
+    return pools_[separates_queries_ && call.how == delivery::question ? 1 : 0];
+  }
+  bool separates_queries_;
+  std::array<pool, 2> pools_;
+};
+
+/// A template, so that a program compiles only the functions that it uses.
+template <int Lazy = 0>
+class basic_call_router {
+ public:
+  /// The calls to one group. A derived class sends them. It may not outlive the router.
+  class route : reply_handler {
+   public:
+    route(route const&) = delete;
+    route& operator=(route const&) = delete;
+
+    /// With `shares` only.
+    bool is_unused() const noexcept { return share_.calls() == 0; }
+
+   protected:
+    route(basic_call_router& router, std::uint32_t group, outstanding_calls& calls)
+        : router_(router), calls_(calls), first_scope_(std::uint64_t{group} << scope_bits) {
+      router_.routes_.emplace(first_scope_, this);
+    }
+    ~route() { router_.routes_.erase(first_scope_); }
+
+    /// Of a call of `add`, at once. The rules of `reply_handler` apply.
+    virtual void on_outcome(outstanding_call const& call, call_status status,
+                            std::span<std::byte const> response) noexcept = 0;
+    /// For a route that does not send in every turn.
+    virtual void on_cancelled() {}
+
+   private:
+    friend basic_call_router;
+
+    void on_reply(outstanding_call const& call, call_status status,
+                  std::span<std::byte const> response) noexcept final {
+      if (router_.has_shares_) share_.give_back(call);
+      router_.release(call, status);
+      on_outcome(call, status, response);
+    }
+
+    basic_call_router& router_;
+    outstanding_calls& calls_;
+    std::uint64_t first_scope_;
+    call_usage share_{true};
+  };
+
+  /// With `shares`, queries count separately, and each route has a share beyond the limits, so that
+  /// a stuck one blocks no other. `wake` requests a turn. It is called from any thread, perhaps
+  /// with the inbox locked, and at most once before the next `take_inbox`.
+  basic_call_router(call_limits const& limits, bool shares, std::function<void()> wake)
+      : limits_(limits), has_shares_(shares), wake_(std::move(wake)), usage_(shares) {}
+
+  call_limits const& limits() const noexcept { return limits_; }
+  std::size_t waiting_calls() const noexcept { return usage_.calls(); }
+  /// How long after its deadline a call may end.
+  static duration leeway_of(duration timeout) noexcept {
+    return std::clamp(duration{timeout.ns / 8}, milliseconds(1), milliseconds(100));
+  }
+
+  // --- from any thread ---
+
+  /// Encodes a call for group 0, whose `outstanding_calls::finished` will have it. These three
+  /// return false after `close`.
+  bool submit(synod::detail::untyped_call const& call, synod::detail::call_type const& type,
+              synod::detail::call_listener listener) {
+    outstanding_call what{type.how(), {}, call.order, 0, type.size(call.call), listener, &type};
+    what.min_index = call.min_index;
+    call_status verdict = admit(what);
+    if (call.timeout == duration{}) verdict = call_status::timed_out;
+    std::size_t const size = verdict == call_status::done ? what.bytes : 0;
+    // A small call is encoded outside the lock. For a large one, a copy would hold it as long.
+    thread_local std::vector<std::byte> bytes;
+    bool const is_small = size <= max_copied_bytes;
+    if (is_small && bytes.size() < size) bytes.resize(size);
+    if (is_small && size != 0) type.write(call.call, bytes);
+    auto const write = [&](std::span<std::byte> to) {
+      is_small ? void(std::copy_n(bytes.data(), size, to.data())) : void(type.write(call.call, to));
+    };
+    {
+      std::lock_guard const lock(mutex_);
+      if (is_closed_) {
+        usage_.give_back(what);
+        return false;
+      }
+      if (call.scope != nullptr) {
+        if (call.scope->id == 0) call.scope->id = next_scope();
+        if (call.scope->is_cancelled) verdict = call_status::cancelled;
+        what.scope = call.scope->id;
+      }
+      inbox_.calls.push_written(size, write, what, verdict, call.timeout.value_or(limits_.timeout));
+    }
+    wake();  // unlocked, or the router's thread would wake only to block on the mutex
+    return true;
+  }
+  /// Calls `push` under the lock, which also covers `wake`: whoever hears of the outcome may
+  /// destroy the router at once.
+  bool to_inbox(auto const& push) {
+    std::lock_guard const lock(mutex_);
+    if (is_closed_) return false;
+    push();
+    wake();
+    return true;
+  }
+  bool post(std::function<void()> task) {
+    return to_inbox([&] { inbox_.tasks.push_back(std::move(task)); });
+  }
+  bool cancel(std::uint64_t scope) {
+    return to_inbox([&] { inbox_.cancelled.push_back(scope); });
+  }
+  void cancel(synod::detail::cancel_scope& scope) {
+    std::lock_guard const lock(mutex_);
+    if (std::exchange(scope.is_cancelled, true) || scope.id == 0 || is_closed_) return;
+    inbox_.cancelled.push_back(scope.id);
+    wake();
+  }
+  void wake() {
+    if (!is_woken_.exchange(true)) wake_();
+  }
+  bool is_closed() const {
+    std::lock_guard const lock(mutex_);
+    return is_closed_;
+  }
+
+  // --- in the router's thread ---
+
+  /// Unless it is over a limit, the call joins those of the route, one of `groups`.
+  void add(route& to, outstanding_call& call, std::span<std::byte const> bytes,
+           std::uint64_t groups = 1) {
+    call.handler = &to;
+    call_status const verdict = admit(call, has_shares_ ? &to.share_ : nullptr, groups);
+    verdict == call_status::done ? to.calls_.add(call, bytes) : to.on_reply(call, verdict, {});
+  }
+  /// For `outstanding_call::scope` and `cancel`.
+  std::uint64_t new_scope(route const& of) noexcept { return of.first_scope_ | next_scope(); }
+  /// A submitted call counts against the limits until this.
+  void release(outstanding_call const& call, call_status status) noexcept {
+    usage_.give_back(call);
+    if (status == call_status::overloaded) ++overload_rejections_;
+  }
+  std::uint64_t overload_rejections() const noexcept { return overload_rejections_; }
+  void end_calls() {
+    for (auto const& each : routes_) each.second->calls_.end();
+  }
+
+  /// Call `take_inbox` once more afterwards.
+  void close() {
+    std::lock_guard const lock(mutex_);
+    is_closed_ = is_woken_ = true;
+  }
+  /// The caller will `take_inbox` shortly.
+  void hold_wakes() noexcept { is_woken_ = true; }
+  bool is_woken() const noexcept { return is_woken_; }
+  /// Runs the posted tasks, and passes calls and cancellations to their routes. Returns whether
+  /// there were cancellations.
+  template <int = 0>  // so that only its callers compile it
+  bool take_inbox(instant now) {
+    return take_inbox(now, [] {});
+  }
+  /// `take_more` runs under the lock, for what the owner has added by `to_inbox`.
+  bool take_inbox(instant now, auto const& take_more) {
+    {
+      std::lock_guard const lock(mutex_);
+      is_woken_ = is_closed_;
+      std::swap(inbox_, taken_);
+      take_more();
+    }
+    for (auto const& task : std::exchange(taken_.tasks, {})) task();
+    for (; !taken_.calls.empty(); taken_.calls.pop()) {
+      submitted next = taken_.calls.front();
+      next.call.since = now;
+      next.call.until = now + next.timeout;
+      next.call.leeway = leeway_of(next.timeout);
+      outstanding_calls& to = routes_.begin()->second->calls_;
+      next.verdict == call_status::done ? to.add(next.call, taken_.calls.front_bytes())
+                                        : to.finished().push({}, next.call, next.verdict);
+    }
+    std::vector<std::uint64_t> scopes = std::exchange(taken_.cancelled, {});
+    std::sort(scopes.begin(), scopes.end());
+    for (auto first = scopes.begin(); first != scopes.end();) {
+      auto const last = std::upper_bound(first, scopes.end(), *first | scope_mask);
+      if (auto const found = routes_.find(*first & ~scope_mask); found != routes_.end()) {
+        found->second->calls_.cancel({first, last});
+        found->second->on_cancelled();
+      }
+      first = last;
+    }
+    return !scopes.empty();
+  }
+
+  bool is_delivering() const noexcept { return !delivering_.empty(); }
+  /// Calls `each(finished_call, response)`, which may throw or deliver in turn. Calls that finish
+  /// meanwhile wait for the next time, so a handler that retries cannot spin here.
+  void deliver(byte_queue<finished_call>& finished, auto const& each) {
+    if (delivering_.empty()) std::swap(delivering_, finished);
+    while (!delivering_.empty()) {
+      finished_call const one = delivering_.front();
+      std::span<std::byte const> const response = delivering_.front_bytes();
+      delivering_.pop();  // the bytes stay until the next swap
+      each(one, response);
+    }
+  }
+
+ private:
+  struct submitted {
+    outstanding_call call;
+    call_status verdict = call_status::done;
+    duration timeout;
+  };
+  struct inbox {
+    byte_queue<submitted> calls;
+    std::vector<std::function<void()>> tasks;
+    std::vector<std::uint64_t> cancelled;
+  };
+
+  static constexpr std::size_t max_copied_bytes = std::size_t{16} << 10;
+  /// Above them, a scope has the low 16 bits of its group.
+  static constexpr int scope_bits = 48;
+  static constexpr std::uint64_t scope_mask = (std::uint64_t{1} << scope_bits) - 1;
+
+  std::uint64_t next_scope() noexcept { return 1 + scopes_++ % (scope_mask - 1); }
+
+  /// Counts the call, whatever the verdict. Calls that free space or renew leases have twice the
+  /// limits.
+  call_status admit(outstanding_call& call, call_usage* group = nullptr, std::uint64_t groups = 1) {
+    bool const is_too_large = call.bytes > limits_.max_call_bytes;
+    if (is_too_large) call.bytes = 0;
+    std::uint64_t const scale = call.type != nullptr && call.type->allowed_when_full ? 2 : 1;
+    bool const has_share = group != nullptr && group->take(call, limits_, groups);
+    if (!usage_.take(call, limits_, 1, scale) &&
+        SYNOD_MUTANT(stuck_shard_takes_all_calls, !has_share, true))
+      return call_status::overloaded;
+    return is_too_large ? call_status::too_large : call_status::done;
+  }
+
+  call_limits limits_;
+  bool has_shares_;
+  std::function<void()> wake_;
+  call_usage usage_;
+  mutable std::mutex mutex_;  // guards the next two
+  inbox inbox_;
+  bool is_closed_ = false;
+  std::atomic<bool> is_woken_{false};
+  std::atomic<std::uint64_t> scopes_{0};
+  std::map<std::uint64_t, route*> routes_;  // by their first scope
+  std::uint64_t overload_rejections_ = 0;
+  inbox taken_;
+  byte_queue<finished_call> delivering_;
+};
+using call_router = basic_call_router<>;
+
+}  // namespace synod::inline SYNOD_ABI::adapters::detail
+
+#include "synod/base/detail/restore_macros.inc"

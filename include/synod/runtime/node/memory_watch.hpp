@@ -1,0 +1,166 @@
+// SPDX-License-Identifier: BSL-1.0
+// The cap on the logs of a node, and the quota that its memory allows (docs/memory.md).
+#pragma once
+
+#include "synod/base/detail/suspend_macros.inc"
+
+#include <algorithm>
+#include <cstdint>
+#include <optional>
+#include <utility>
+
+#include "synod/base/abi.hpp"
+#include "synod/base/mutant.hpp"
+#include "synod/base/time.hpp"
+#include "synod/runtime/node/group_table.hpp"
+#include "synod/runtime/node/memory_plan.hpp"
+#include "synod/runtime/node/node_driver.hpp"
+#include "synod/runtime/node/snapshot_throttle.hpp"
+#include "synod/runtime/node/space_rules.hpp"
+
+namespace synod::inline SYNOD_ABI::adapters::detail {
+
+/// One group's part of the totals.
+struct memory_usage {
+  std::uint64_t log = 0;      ///< what counts against the cap
+  std::uint64_t applied = 0;  ///< the part of it that a snapshot can free
+  std::uint64_t excused =
+      0;  ///< without `memory_bytes`: logged while a transfer held snapshots back
+  std::uint64_t overhead = 0;  ///< of the state, beyond its saved size
+  instant estimate_at;
+  std::uint64_t estimated_after = 0;  ///< in units of 64 KiB of log
+  bool has_failed = false;            ///< since its last snapshot
+};
+
+/// At the cap, commands wait for the snapshot. They are rejected if that fails or takes too long.
+class memory_watch {
+ public:
+  /// The references outlive this object.
+  memory_watch(host_settings const& settings, node_driver const& driver) noexcept
+      : settings_(settings), driver_(driver) {}
+
+  bool has_limit() const noexcept { return settings_.memory_bytes != 0; }
+
+  /// `saved` is the index of the group's snapshot.
+  void update(auto& group, log_index saved, bool is_saved_anew, instant now) {
+    if (group.disk) return;  // `disk_host` bounds its log, and its state is not in memory
+    memory_usage& used = group.memory;
+    forget(used);
+    auto const& node = group.replica();
+    auto const bytes_in = [&](log_index after, log_index last) -> std::uint64_t {
+      constexpr std::uint64_t per_entry = 4;
+      after = std::max(after, group.log().base().index);
+      if (last <= after || !group.log().run_at(last)) return 0;
+      return group.log().bytes_of(next(after), last) + per_entry * (last.value - after.value);
+    };
+    used.has_failed = node.snapshot_needs_retry() || (used.has_failed && !is_saved_anew);
+    if (has_limit()) {
+      used.applied = bytes_in({}, node.applied());
+      used.log = used.applied + bytes_in(node.applied(), node.core().commit());
+      if constexpr (requires { node.machine().inner().synod_memory_overhead(); }) {
+        if (now >= used.estimate_at || used.applied >> 16 != used.estimated_after) {
+          used.estimate_at = now + space_rules::update_interval;
+          used.estimated_after = used.applied >> 16;
+          used.overhead = node.machine().inner().synod_memory_overhead();
+        }
+      }
+    } else {
+      std::uint64_t const unsaved = bytes_in(saved, node.applied());
+      if (is_saved_anew) used.excused = 0;
+      if constexpr (requires { node.core().sends_snapshot(); }) {
+        if (!used.has_failed && node.core().sends_snapshot()) used.excused = unsaved;
+      }
+      used.log = used.applied = space_rules::minus(unsaved, used.excused);
+    }
+    if (is_saved_anew && at_cap_since_) at_cap_since_ = now;
+    count(used, 1);
+  }
+  void forget(memory_usage const& used) noexcept { count(used, ~std::uint64_t{0}); }
+
+  /// `state_bytes` covers all groups.
+  void turn(std::uint64_t state_bytes, instant now) noexcept {
+    std::uint64_t const shared =
+        settings_.max_log_bytes < space_rules::unlimited / 16 ? 2 * settings_.max_log_bytes : 0;
+    cap_ = has_limit()
+               ? plan().limit(memory_plan::logs)
+               : 64 * space_rules::mib + shared + (failed_ != 0 ? state_bytes / 2 : state_bytes);
+    cap_ /= driver_.log_weight();
+    if (SYNOD_MUTANT(logs_have_no_cap, log_ < cap_, true)) {
+      at_cap_since_.reset();
+    } else if (!at_cap_since_) {
+      at_cap_since_ = now;
+    }
+    is_full_ = at_cap_since_ &&
+               (failed_ != 0 || now - *at_cap_since_ > space_rules::patience(state_bytes));
+    is_throttled_ = throttle_.holds_while_sending(log_, now);
+  }
+
+  bool is_at_cap() const noexcept { return at_cap_since_.has_value(); }
+  /// Whether this node, as a leader, keeps commands out of its log. While it rejects those that add
+  /// data, the others get a further quarter.
+  bool holds() const noexcept {
+    return is_throttled_ || (is_at_cap() && (!is_full_ || log_ > cap_ + cap_ / 4));
+  }
+  bool is_full() const noexcept { return is_full_; }
+  /// For `space_report::headroom`. Without a limit, one slow follower rarely holds up its leader.
+  std::optional<std::uint64_t> signal() const noexcept {
+    if (!is_at_cap() || (!has_limit() && failed_ == 0 && log_ / 4 < cap_)) return std::nullopt;
+    return (is_full_ ? space_report::log_is_full : 0) | (holds() ? space_report::log_is_long : 0);
+  }
+  std::uint64_t cap() const noexcept { return cap_; }
+
+  /// The only group sends a chunk. A new snapshot would restart the transfer, so commands slow
+  /// down.
+  void on_chunk(snapshot_chunk const& chunk, instant now) noexcept {
+    if (!has_limit()) return;
+    if (chunk.at.index != throttle_.snapshot()) throttle_ = synod::detail::snapshot_throttle{cap_};
+    throttle_.on_chunk(chunk, now);
+    if (throttle_.is_sending(now)) keeps_log_until_ = now + seconds(5);
+  }
+  /// The limit for a compactor that has `counted` so much, padding on disk included.
+  std::uint64_t log_budget(std::uint64_t counted, instant now) const noexcept {
+    if (!has_limit()) return is_at_cap() ? cap_ / 4 : space_rules::unlimited;
+    return space_rules::minus(counted, applied_) +
+           (now < keeps_log_until_ && !is_at_cap() ? cap_ : cap_ / 8 * 3);
+  }
+
+  /// For the saved states of all groups. It moves in steps, so that reports are rare.
+  std::uint64_t total_quota() const noexcept {
+    std::uint64_t const allowance = plan().limit(memory_plan::state) / (settings_.has_disk ? 1 : 2);
+    std::uint64_t const step = 1 + allowance / 64;
+    return space_rules::minus(allowance, overhead_ / step * step);
+  }
+  /// For each of so many groups; 0: none. Each may cross it by one command, so their sum counts
+  /// too.
+  std::uint64_t quota(std::uint64_t groups, std::uint64_t state_bytes) const noexcept {
+    if (!has_limit()) return 0;
+    bool const is_exceeded = groups > 1 && state_bytes > total_quota() + total_quota() / 20;
+    return is_exceeded ? 1 : std::max<std::uint64_t>(total_quota() / groups, 1);
+  }
+
+ private:
+  memory_plan plan() const noexcept { return memory_plan{settings_.memory_bytes}; }
+  void count(memory_usage const& used, std::uint64_t sign) noexcept {
+    log_ += sign * used.log;
+    applied_ += sign * used.applied;
+    overhead_ += sign * used.overhead;
+    failed_ += used.has_failed ? sign : 0;
+  }
+
+  host_settings const& settings_;
+  node_driver const& driver_;
+  std::uint64_t log_ = 0;
+  std::uint64_t applied_ = 0;
+  std::uint64_t overhead_ = 0;
+  std::uint64_t failed_ = 0;
+  std::uint64_t cap_ = space_rules::unlimited;
+  std::optional<instant> at_cap_since_;
+  synod::detail::snapshot_throttle throttle_;
+  instant keeps_log_until_;
+  bool is_full_ = false;
+  bool is_throttled_ = false;
+};
+
+}  // namespace synod::inline SYNOD_ABI::adapters::detail
+
+#include "synod/base/detail/restore_macros.inc"

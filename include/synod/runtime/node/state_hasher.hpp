@@ -1,0 +1,115 @@
+// SPDX-License-Identifier: BSL-1.0
+// Hashes the state of a machine for the comparison between nodes.
+#pragma once
+
+#include "synod/base/detail/suspend_macros.inc"
+
+#include <concepts>
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <span>
+#include <utility>
+#include <vector>
+
+#include "synod/base/abi.hpp"
+#include "synod/base/random.hpp"
+#include "synod/base/time.hpp"
+#include "synod/hash/detail/private_xxhash.hpp"
+#include "synod/machine/state_machine.hpp"
+#include "synod/runtime/node/saved_view.hpp"
+#include "synod/runtime/node/state_digest.hpp"
+
+namespace synod::inline SYNOD_ABI::machine {
+class kv;
+}  // namespace synod::inline SYNOD_ABI::machine
+
+namespace synod::inline SYNOD_ABI::adapters::detail {
+
+template <class State>
+inline constexpr bool has_canonical_bytes = std::same_as<State, machine::kv>;
+
+/// A machine whose saved bytes depend on neither platform nor program version. Its `fingerprint`
+/// does not have that property: it changes when a typed machine gains a member.
+template <class State>
+concept saves_canonically =
+    has_canonical_bytes<State> || requires(State const& state) { state.has_agreed(); };
+
+struct hashed_state {
+  std::optional<state_digest> digest;  ///< empty: hashing failed
+  std::uint64_t bytes = 0;             ///< the saved size
+  duration cost;                       ///< CPU time, or how long the event loop was blocked
+  duration elapsed = {};               ///< in another thread
+};
+
+/// `save(sink)` passes the saved bytes to `sink`, in chunks of any size.
+template <class State>
+hashed_state hash_saved_bytes(auto&& save) noexcept
+#if defined(__cpp_exceptions)
+    try
+#endif
+{
+  synod::detail::xxhash::xxh3_stream ordered;
+  ordered.reset();
+  std::uint64_t unordered = 0;
+  std::uint64_t bytes = 0;
+  save([&](std::span<std::byte const> chunk) {
+    ordered.add(chunk.data(), chunk.size());
+    bytes += chunk.size();
+    if constexpr (!saves_canonically<State>) {
+      for (std::byte const each : chunk)
+        unordered += mix64(std::to_integer<std::uint64_t>(each) + 1);
+    }
+  });
+  std::uint64_t const saved = ordered.digest();
+  return {state_digest{saved, saves_canonically<State> ? saved : unordered}, bytes, {}};
+}
+#if defined(__cpp_exceptions)
+catch (...) {
+  return {};
+}
+#endif
+
+template <class State>
+hashed_state hash_state(State const& state) noexcept {
+  if constexpr (saveable<State>) {
+    hashed_state hashed = hash_saved_bytes<State>([&](auto const& sink) {
+      auto const pass_on = [&](std::span<std::byte const> chunk) { return sink(chunk), true; };
+      if constexpr (requires { state.disk(); }) {
+        if (state.disk() != nullptr) return state.freeze().save(pass_on);
+      }
+      saved_view<State const&>{state}.save(pass_on);
+    });
+    if constexpr (!saves_canonically<State>) {
+      if (hashed.digest) hashed.digest->fingerprint = state.fingerprint();
+    }
+    return hashed;
+  } else {
+    std::uint64_t const hash = state.fingerprint();
+    return {state_digest{hash, hash, hash}, 0, {}};
+  }
+}
+
+/// Hashes in place and at no cost, as a simulation needs. A real driver overrides it.
+template <class State>
+class state_hasher {
+ public:
+  state_hasher() = default;
+  state_hasher(state_hasher const&) = delete;
+  state_hasher& operator=(state_hasher const&) = delete;
+  virtual ~state_hasher() = default;
+
+  /// The state was replaced by one of this saved size.
+  virtual void replaced(std::uint64_t /*bytes*/) noexcept {}
+  /// One at a time. `state` may change as soon as this returns.
+  virtual void begin(State const& state) noexcept { result_ = hash_state(state); }
+  /// Empty until the hash is complete. Does not block.
+  virtual std::optional<hashed_state> take() noexcept { return std::exchange(result_, {}); }
+
+ protected:
+  std::optional<hashed_state> result_;
+};
+
+}  // namespace synod::inline SYNOD_ABI::adapters::detail
+
+#include "synod/base/detail/restore_macros.inc"

@@ -1,0 +1,351 @@
+// SPDX-License-Identifier: BSL-1.0
+// Implements `shard_calls` on nodes and clients. A group has a route only while it is in use.
+#pragma once
+
+#include "synod/base/detail/suspend_macros.inc"
+
+#include <algorithm>
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <list>
+#include <map>
+#include <memory>
+#include <optional>
+#include <span>
+#include <utility>
+#include <vector>
+
+#include "synod/base/abi.hpp"
+#include "synod/runtime/calls/call_router.hpp"
+#include "synod/runtime/node/alarm_queue.hpp"
+#include "synod/runtime/shard/base/shard_calls.hpp"
+#include "synod/runtime/shard/calls/shard_route.hpp"
+
+namespace synod::inline SYNOD_ABI::detail::sharding {
+
+/// Create it with `make_shared`. After `stop` it no longer uses `links`, and may outlive them.
+class shard_router final : public shard_calls, public std::enable_shared_from_this<shard_router> {
+ public:
+  shard_router(adapters::detail::alarm_queue& node, scheduler& timers, router_links& links,
+               adapters::call_limits const& limits)
+      : node_(node),
+        clock_(timers),
+        links_(links),
+        router_(limits, true,
+                [this] {
+                  clock_.start_timer(clock_.now(), [weak = weak_from_this()](bool is_due) {
+                    if (auto const self = is_due ? weak.lock() : nullptr) self->turn();
+                  });
+                }),
+        random_(node.driver().random_bits()),
+        turn_(node, [this] { turn(); }) {}
+
+  scheduler& clock() override { return clock_; }
+  std::uint32_t shards() const override { return shards_; }
+  duration default_timeout() const override { return router_.limits().timeout; }
+  std::uint64_t random_bits() override { return random_(); }
+  std::size_t waiting_calls() const noexcept { return router_.waiting_calls(); }
+  std::uint64_t overload_rejections() const noexcept { return router_.overload_rejections(); }
+
+  void post(call_options const& options, std::function<void(call_status)> then) override {
+    if (clock_.is_inherited()) return then(call_status::not_running);
+    std::list<posted_task> task;
+    task.push_back({options, std::move(then), {}, {}});
+    if (!router_.to_inbox([&] { arriving_.splice(arriving_.end(), task); }))
+      task.front().then(call_status::not_running);
+  }
+
+  void send(group_id group, delivery how, byte_view request, call_options const& options,
+            response_handler then) override {
+    send_ordered(group, how, request, options, 0, std::move(then));
+  }
+
+  void send_ordered(group_id group, delivery how, byte_view request, call_options const& options,
+                    std::uint64_t order, response_handler then) override {
+    if (is_stopped_) return then(call_status::not_running, {});
+    duration const timeout = timeout_of(options);
+    outstanding_call call{.how = how,
+                          .until = node_.now() + timeout,
+                          .order = order,
+                          .bytes = request.size(),
+                          .id = add_waiter(std::move(then)),
+                          .leeway = call_router::leeway_of(timeout)};
+    if (call_status const verdict = check(group, options); verdict != call_status::done)
+      return finish(call, verdict, {});
+    lane& to = lane_of(group);
+    mark_due(to);
+    if (options.cancel) {
+      call.scope = router_.new_scope(to);
+      waiter_of(call.id).link =
+          options.cancel->subscribe([this, scope = call.scope] { router_.cancel(scope); });
+    }
+    router_.add(to, call, request, shards_);
+  }
+
+  /// The groups whose calls have found no leader for at least `span`.
+  std::vector<group_id> cut_off_groups(duration span) const {
+    std::vector<group_id> found;
+    for (auto const& [group, each] : lanes_) {
+      if (each.is_cut_off(span, node_.now())) found.push_back(group);
+    }
+    return found;
+  }
+
+  // --- events from the links ---
+
+  void on_response(call_record const& response) {
+    auto const found = lanes_.find(response.group);
+    if (found == lanes_.end()) return;
+    // One reading of the clock serves a whole batch of responses.
+    if (!found->second.is_due) now_ = node_.now();
+    found->second.on_response(response, now_);
+    mark_due(found->second);
+  }
+
+  /// There is a new map or a new connection.
+  void on_new_routes() {
+    if (is_stopped_ || links_.map() == nullptr) return;
+    if (std::exchange(shards_, links_.map()->shards()) == 0) turn_.set({});
+    for (auto& [group, each] : lanes_) {
+      if (each.retry_now()) mark_due(each);
+    }
+  }
+
+  void on_disconnect(node_id hop) {
+    now_ = node_.now();
+    for (auto& [group, each] : lanes_) {
+      each.on_disconnect(hop, now_);
+      if (each.calls.waits()) mark_due(each);
+    }
+  }
+
+  void on_leader(group_id group, node_id leader) {
+    auto const found = lanes_.find(group);
+    if (found == lanes_.end()) return;
+    found->second.set_leader(leader);
+    mark_due(found->second);
+  }
+
+  /// Replaces `timed_out` while all nodes reject this client.
+  void set_rejection(std::optional<call_status> status) noexcept { rejection_ = status; }
+
+  /// Just before `stop`, while the links are open.
+  void close_sessions() {
+    for (auto& [group, each] : lanes_) each.close_sessions(node_.now());
+  }
+  /// Ends all calls before it returns. A handler may call it.
+  void stop() {
+    auto const self = shared_from_this();
+    if (std::exchange(is_stopped_, true)) return;
+    router_.close();
+    take_inbox();
+    posted_.splice(posted_.begin(), awaiting_map_);
+    router_.end_calls();
+    lanes_.clear();
+    due_.clear();
+    turn_.cancel();
+    while (router_.is_delivering() || !ended_.empty()) deliver();
+    run_posted();
+  }
+
+ private:
+  /// An idle route is dropped when its sessions are too old to be reused.
+  static constexpr duration idle_lifetime{adapters::detail::call_session_timeout.ns / 2};
+
+  using call_router = adapters::detail::call_router;
+
+  static_assert(max_shards < 0xffff, "`call_router` tells groups apart by 16 bits");
+
+  struct lane final : shard_route, call_router::route {
+    lane(shard_router& router, group_id id)
+        : shard_route(id, router.links_, router.random_()),
+          call_router::route(router.router_, id, calls),
+          owner(router),
+          group(id),
+          timer(router.node_, [this] { owner.mark_due(*this); }) {}
+
+    void on_outcome(outstanding_call const& call, call_status status,
+                    byte_view response) noexcept override {
+      owner.on_outcome(*this, call, status, response);
+    }
+    void on_cancelled() override { owner.mark_due(*this); }
+
+    shard_router& owner;
+    group_id group;
+    adapters::detail::alarm_queue::alarm timer;
+    instant last_used;
+    bool is_due = false;
+  };
+  struct waiter {
+    response_handler then;
+    subscription link;
+  };
+  struct posted_task {
+    call_options options;
+    std::function<void(call_status)> then;
+    instant deadline;
+    subscription link;
+  };
+
+  duration timeout_of(call_options const& options) const {
+    if (options.timeout) return *options.timeout;
+    return default_timeout();
+  }
+  static bool is_cancelled(call_options const& options) {
+    return options.cancel && options.cancel->is_cancelled();
+  }
+
+  call_status check(group_id group, call_options const& options) const {
+    if (is_cancelled(options)) return call_status::cancelled;
+    if (timeout_of(options) == duration{}) return call_status::timed_out;
+    if (shards_ == 0) return call_status::shard_unavailable;
+    return group >= shards_ && group != metadata_group ? call_status::wrong_shard
+                                                       : call_status::done;
+  }
+  lane& lane_of(group_id group) { return lanes_.try_emplace(group, *this, group).first->second; }
+  waiter& waiter_of(ticket id) { return waiters_[static_cast<std::size_t>(id.value)]; }
+
+  ticket add_waiter(response_handler then) {
+    if (free_waiters_.empty()) {
+      free_waiters_.push_back({waiters_.size()});
+      waiters_.emplace_back();
+    }
+    ticket const id = free_waiters_.back();
+    free_waiters_.pop_back();
+    waiter_of(id) = {std::move(then), {}};
+    return id;
+  }
+
+  void mark_due(lane& which) {
+    if (std::exchange(which.is_due, true)) return;
+    due_.push_back(which.group);
+    turn_.set({});
+  }
+
+  // --- a turn ---
+
+  void turn() {
+    if (is_stopped_) return;
+    // A handler may throw, or destroy the router's owner.
+    struct resumption {
+      std::shared_ptr<shard_router> self;
+      ~resumption() { self->end_turn(); }
+    } const at_exit{shared_from_this()};
+    router_.hold_wakes();  // what the handlers post needs no timer
+    deliver();
+    if (!is_stopped_) take_inbox();
+    run_posted();
+    if (is_stopped_) return;
+    now_ = node_.now();
+    for (group_id const group : std::exchange(due_, {})) poll(group);
+  }
+
+  void end_turn() {
+    if (is_stopped_) return;
+    if (router_.is_woken() || router_.is_delivering() || !posted_.empty() || !ended_.empty() ||
+        !due_.empty())
+      turn_.set({});
+    if (!awaiting_map_.empty()) turn_.set(next_expiry_);
+  }
+
+  void take_inbox() {
+    bool const has_cancelled =
+        router_.take_inbox(now_, [this] { posted_.splice(posted_.end(), arriving_); });
+    if (shards_ != 0 || has_cancelled || next_expiry_ <= node_.now()) {
+      posted_.splice(posted_.begin(), awaiting_map_);
+      next_expiry_ = {UINT64_MAX};
+    }
+  }
+
+  void run_posted() {
+    while (!posted_.empty()) {
+      std::optional<call_status> const status = status_of(posted_.front());
+      if (!status) {
+        awaiting_map_.splice(awaiting_map_.end(), posted_, posted_.begin());
+        continue;
+      }
+      auto const then = std::move(posted_.front().then);
+      posted_.pop_front();
+      then(*status);
+    }
+  }
+
+  /// Empty: the task waits for the first map.
+  std::optional<call_status> status_of(posted_task& task) {
+    if (is_stopped_) return call_status::not_running;
+    if (shards_ != 0) return call_status::done;
+    if (is_cancelled(task.options)) return call_status::cancelled;
+    if (awaiting_map_.size() >= router_.limits().max_calls) return call_status::overloaded;
+    if (task.deadline == instant{}) task.deadline = node_.now() + timeout_of(task.options);
+    if (task.deadline <= node_.now()) return rejection_.value_or(call_status::timed_out);
+    if (task.options.cancel && !task.link)
+      task.link = task.options.cancel->subscribe([this] { router_.cancel(UINT64_MAX); });
+    next_expiry_ = std::min(next_expiry_, task.deadline + milliseconds(5));
+    return std::nullopt;
+  }
+
+  void poll(group_id group) {
+    auto const found = lanes_.find(group);
+    if (found == lanes_.end()) return;
+    lane& each = found->second;
+    each.is_due = false;
+    instant const due = each.poll(now_).value_or(each.last_used + idle_lifetime);
+    // A session that is being closed keeps its route: late commands must be shut out first.
+    bool const is_idle = each.is_unused() && each.calls.is_settled();
+    if (is_idle && each.last_used + idle_lifetime <= now_) {
+      lanes_.erase(found);
+    } else {
+      each.timer.set(due);
+    }
+  }
+
+  void on_outcome(lane& from, outstanding_call const& call, call_status status,
+                  byte_view response) {
+    from.last_used = now_;
+    if (status == call_status::timed_out && from.is_unavailable()) {
+      status = rejection_.value_or(call_status::shard_unavailable);
+      if (!rejection_ && !is_stopped_) links_.on_unavailable(from.group);
+    }
+    finish(call, status, response);
+  }
+
+  void finish(outstanding_call const& call, call_status status, byte_view response) {
+    ended_.push(response, call, status);
+    turn_.set({});
+  }
+  void deliver() {
+    std::vector<std::byte> response;  // a handler may deliver in turn
+    router_.deliver(ended_, [&](finished_call const& ended, byte_view bytes) {
+      response.assign(bytes.begin(), bytes.end());
+      response_handler const then = std::exchange(waiter_of(ended.what.id), {}).then;
+      free_waiters_.push_back(ended.what.id);
+      then(ended.status, response);
+    });
+  }
+
+  adapters::detail::alarm_queue& node_;
+  scheduler& clock_;
+  router_links& links_;
+  call_router router_;
+  splitmix64 random_;
+
+  bool is_stopped_ = false;
+  std::list<posted_task> arriving_;  // under the lock of the inbox
+  std::list<posted_task> posted_;
+  std::list<posted_task> awaiting_map_;
+  instant next_expiry_;  // in `awaiting_map_`
+  std::uint32_t shards_ = 0;
+  std::map<group_id, lane> lanes_;
+  std::vector<group_id> due_;
+  std::vector<waiter> waiters_;
+  std::vector<ticket> free_waiters_;
+  byte_queue<finished_call> ended_;
+  std::optional<call_status> rejection_;
+  instant now_;
+  adapters::detail::alarm_queue::alarm turn_;
+};
+
+}  // namespace synod::inline SYNOD_ABI::detail::sharding
+
+#include "synod/base/detail/restore_macros.inc"

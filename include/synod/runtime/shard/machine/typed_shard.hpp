@@ -1,0 +1,147 @@
+// SPDX-License-Identifier: BSL-1.0
+// Makes the shards of a typed state machine.
+#pragma once
+
+#include "synod/base/detail/suspend_macros.inc"
+
+#include <array>
+#include <cstddef>
+#include <cstdint>
+#include <exception>
+#include <memory>
+#include <span>
+#include <utility>
+
+#include "synod/base/abi.hpp"
+#include "synod/runtime/shard/machine/replay/first_signature.hpp"
+#include "synod/runtime/shard/machine/shard_state.hpp"
+#include "synod/runtime/shard/machine/transaction_hooks.hpp"
+#include "synod/service/call_type.hpp"
+
+namespace synod::inline SYNOD_ABI::detail::sharding {
+
+template <class Machine, class List = all_calls<Machine>>
+class hook_dispatch;
+
+template <class Machine, class... Calls>
+class hook_dispatch<Machine, calls<Calls...>> {
+  static_assert(sizeof(sharded_report<Machine>) != 0);
+
+ public:
+  static constexpr std::array<bool, sizeof...(Calls)> has_hooks{transactional<Calls, Machine>...};
+  static constexpr std::array<call_type, sizeof...(Calls)> admission{
+      call_type{.number = number_in<Calls>(typename routing<Machine>::lists{}),
+                .allowed_when_full = is_allowed_when_full<Calls>(),
+                .is_administrative = is_administrative<Calls>}...};
+
+  static std::size_t run(any_typed_machine& held, hook_phase phase, context const& in,
+                         transaction id, byte_view command, std::span<std::byte> out) noexcept {
+    context versioned = in;
+    versioned.version =
+        held.has_agreed() ? held.agreed().in_force.rules : declared_version<Machine>;
+    // `held` is mutable, but exposes its value only as const.
+    invocation one{
+        const_cast<Machine&>(held.value<Machine>()),           phase, versioned, id, command,
+        {out, {}, shard_versions::vote_members(held, command)}};
+    std::size_t size = 0;
+    bool const is_known = (try_run<Calls>(one, size) || ...);
+    return is_known ? size : write_status(call_status::not_understood, out);
+  }
+
+ private:
+  struct invocation {
+    Machine& whole;
+    hook_phase phase;
+    context in;
+    transaction id;
+    byte_view command;
+    response_sink vote;
+  };
+
+  template <class Call>
+  static bool try_run([[maybe_unused]] invocation& one, [[maybe_unused]] std::size_t& size) {
+    if constexpr (transactional<Call, Machine>) {
+      if (number_of_call(one.command) != number_in<Call>(typename routing<Machine>::lists{}))
+        return false;
+      Call call{};
+      call_head head;
+      if (detail::get_any_form(one.command.subspan(sizeof(call_number)), call, head).code !=
+          errc::ok)
+        return false;
+      one.vote.form = head.form;
+#if defined(__cpp_exceptions)
+      try {
+        size = run_phase(one, call);
+      } catch (std::exception const& thrown) {
+        thrown_at(one.in, qualified_type_name<Call>(), thrown.what(), one.command,
+                  hook_name(one.phase));
+      } catch (...) {
+        thrown_at(one.in, qualified_type_name<Call>(), "something", one.command,
+                  hook_name(one.phase));
+      }
+#else
+      size = run_phase(one, call);
+#endif
+    }
+    return transactional<Call, Machine>;
+  }
+  template <class Call>
+  static std::size_t run_phase(invocation const& one, Call const& call) {
+    lease_scope const scope{one.whole};
+    if (one.phase == hook_phase::prepare) return prepare(one, call);
+    if (one.phase == hook_phase::commit) {
+      sharding::call_hook<commit_hook>(one.whole, one.in, one.id, call);
+    } else {
+      sharding::call_hook<abort_hook>(one.whole, one.in, one.id, call);
+    }
+    detail::run_lease_hooks(one.whole, one.in);
+    return 0;
+  }
+  template <class Call>
+  static std::size_t prepare(invocation const& one, Call const& call) {
+    if constexpr (has_leases<Machine> && names_lease<Call>) {
+      if (!one.in.has_lease(call.lease))
+        return write_status(call_status::lease_expired, one.vote.out);
+    }
+    auto const vote = sharding::call_prepare(one.whole, one.in, one.id, call);
+    return vote.done() ? one.vote.write(*vote) : write_status(vote.status(), one.vote.out);
+  }
+};
+
+/// Every shard starts as a copy of `initial`.
+template <class Machine>
+state_factory shard_factory(Machine initial = {}, transaction_limits const& limits = {}) {
+  return [user = any_typed_machine{typed_machine<Machine>{std::move(initial)}}, limits,
+          versions = shard_versions{typed_machine<Machine>::known_versions()}](
+             group_id shard, std::uint32_t shards) -> std::unique_ptr<group_state> {
+    // Lease IDs derive from index and time, which shards with the same leader may have in common.
+    shard_machine_data const skewed{.image_time = {shard}};
+    return std::make_unique<shard_state>(
+        shard_machine{{shard, shards, limits, &hook_dispatch<Machine>::run,
+                       hook_dispatch<Machine>::admission, versions},
+                      user,
+                      skewed});
+  };
+}
+
+template <class Machine>
+local_program program_of() {
+  using dispatch = hook_dispatch<Machine>;
+  machine_program own{.versions = typed_machine<Machine>::known_versions()};
+  for (std::size_t i = 0; i < dispatch::has_hooks.size(); ++i) {
+    if (dispatch::has_hooks[i]) own.transactional.push_back(dispatch::admission[i].number);
+  }
+  own.signature = signature_of(own.versions, dispatch::has_hooks);
+  local_program program{own};
+  program.types = describe_program<Machine, true>();
+  if constexpr (is_composed<Machine>) {
+    using owners = typename joined_lists<calls<Machine>, typename routing<Machine>::parts>::type;
+    replay::reduce(program.released, dispatch::has_hooks, owners{},
+                   typename routing<Machine>::lists{});
+  }
+  return program;
+}
+
+}  // namespace synod::inline SYNOD_ABI::detail::sharding
+
+#include "synod/base/detail/restore_macros.inc"

@@ -1,0 +1,41 @@
+// SPDX-License-Identifier: BSL-1.0
+// What a driver runs in the background for a sharded node.
+#pragma once
+
+#include "synod/base/detail/suspend_macros.inc"
+
+#include <functional>
+#include <memory>
+
+#include "synod/base/abi.hpp"
+#include "synod/runtime/node/snapshot_worker.hpp"
+#include "synod/runtime/node/state_hasher.hpp"
+#include "synod/runtime/shard/base/frozen_states.hpp"
+#include "synod/runtime/shard/machine/group_machine.hpp"
+
+namespace synod::inline SYNOD_ABI::detail::sharding {
+
+inline bool is_cheap_to_copy(group_machine const& machine) noexcept {
+  return machine.state().can_freeze();
+}
+inline bool is_cheap_to_copy(group_sessions const& machine) noexcept {
+  return is_cheap_to_copy(machine.inner());
+}
+
+/// What is empty runs in the node's thread.
+struct shard_workers {
+  background_workers backups{};
+  std::function<std::unique_ptr<adapters::detail::state_hasher<group_machine>>()> hasher{};
+  /// The second argument has the limits of the replica's machine.
+  std::function<std::unique_ptr<adapters::detail::snapshot_worker>(
+      adapters::detail::snapshot_target<group_sessions>&, group_sessions)>
+      snapshots{};
+};
+
+}  // namespace synod::inline SYNOD_ABI::detail::sharding
+
+template <>
+inline constexpr bool
+    synod::adapters::detail::has_canonical_bytes<synod::detail::sharding::group_machine> = true;
+
+#include "synod/base/detail/restore_macros.inc"

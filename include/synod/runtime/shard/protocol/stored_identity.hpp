@@ -1,0 +1,29 @@
+// SPDX-License-Identifier: BSL-1.0
+// What a sharded node stores about itself.
+#pragma once
+
+#include "synod/base/detail/suspend_macros.inc"
+
+#include <cstdint>
+#include <string>
+
+#include "synod/base/abi.hpp"
+#include "synod/runtime/shard/protocol/disk_ledger.hpp"
+#include "synod/runtime/shard/protocol/mesh_frames.hpp"
+
+namespace synod::inline SYNOD_ABI::detail::sharding {
+
+struct stored_identity {
+  std::uint32_t format = 1;  ///< 2 has the same layout, and is only read
+  cluster_settings settings;
+  disk_ledger ledger;
+  std::string fence;  ///< why this directory must not serve again
+
+  bool is_valid_for(node_id self) const {
+    return (format == 1 || format == 2) && ledger.is_valid_for(self);
+  }
+};
+
+}  // namespace synod::inline SYNOD_ABI::detail::sharding
+
+#include "synod/base/detail/restore_macros.inc"

@@ -1,0 +1,159 @@
+// SPDX-License-Identifier: BSL-1.0
+// Isolated calls and transactions, as bytes. Used only in the client's thread.
+#pragma once
+
+#include "synod/base/detail/suspend_macros.inc"
+
+#include <algorithm>
+#include <cstdint>
+#include <memory>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "synod/base/abi.hpp"
+#include "synod/hash/xxh3.hpp"
+#include "synod/runtime/shard/transactions/running_transaction.hpp"
+
+namespace synod::inline SYNOD_ABI::detail::sharding {
+
+/// Keys with equal hashes share a lock, which is safe.
+inline std::uint64_t lock_key(std::string_view key) noexcept { return xxh3::hash(key, 0); }
+
+inline running_transaction::handler as_transaction_handler(completion<responses> then) {
+  return [done = std::move(then)](commit_protocol::ending how, responses results) {
+    how.status == call_status::done ? done(std::move(results)) : done(how.status);
+  };
+}
+
+/// Locks that are renewed in the background. They are released within a second after the last copy
+/// is destroyed, which may happen in any thread.
+class held_locks {
+ public:
+  /// The response is the rejection `conflict` if the locks on that shard were lost.
+  void read(group_id shard, byte_view query, call_options const& options,
+            shard_calls::response_handler then) const {
+    running()->read(shard, query, options, std::move(then));
+  }
+  /// Yields `conflict` if any lock was lost, or `work` needs another. Always releases the locks.
+  void commit(std::vector<participant> const& work, call_options const& options,
+              completion<responses> then) const {
+    running()->commit(work, options, as_transaction_handler(std::move(then)));
+  }
+  transaction id() const { return running()->holder(); }
+  void release() const { running()->release(); }
+
+ private:
+  friend class transaction_runner;
+  using pointer = std::shared_ptr<running_transaction>;
+
+  explicit held_locks(pointer const& to) : owner_(std::make_shared<pointer>(to)) {}
+  pointer running() const { return *owner_; }
+
+  std::shared_ptr<pointer> owner_;
+};
+
+/// Copies share their state.
+class transaction_runner {
+ public:
+  /// Only stores the reference.
+  explicit transaction_runner(shard_calls& to) : client_(std::make_shared<transaction_client>()) {
+    client_->calls = &to;
+  }
+
+  shard_calls& calls() const noexcept { return *client_->calls; }
+
+  /// From any thread: runs `then(status, options)` as `shard_calls::post` does. The time that this
+  /// took is deducted from the timeout.
+  template <class Then>
+  void post(call_options const& options, Then then) const {
+    instant const start = options.timeout ? calls().clock().now() : instant{};
+    calls().post(options, [to = &calls(), rest = options, start,
+                           next = std::move(then)](call_status status) mutable {
+      if (status == call_status::done && rest.timeout)
+        rest.timeout = (start + *rest.timeout) - to->clock().now();
+      next(status, rest);
+    });
+  }
+
+  /// A `query` or an `apply`. It queues for its locks only if they are taken.
+  void call(participant one, call_options const& options, shard_calls::response_handler then,
+            delivery of_write = delivery::exactly_once) const {
+    instant const deadline =
+        calls().clock().now() + options.timeout.value_or(calls().default_timeout());
+    send({std::move(one), options, deadline, std::move(then), of_write});
+  }
+  /// Yields one response for each participant.
+  void run(std::vector<participant> work, call_options const& options,
+           completion<responses> then) const {
+    make(std::move(work))->run(options, as_transaction_handler(std::move(then)));
+  }
+  void lock(std::vector<participant> work, call_options const& options,
+            completion<held_locks> then) const {
+    held_locks const held{make(std::move(work))};
+    held.running()->lock(
+        held.owner_, options,
+        [held, done = std::move(then)](commit_protocol::ending how, responses const&) {
+          how.status == call_status::done ? done(held) : done(how.status);
+        });
+  }
+
+ private:
+  struct single_call {
+    participant what;
+    call_options options;
+    instant deadline;
+    shard_calls::response_handler then;
+    delivery of_write = delivery::exactly_once;
+  };
+
+  /// Several whole shards are rarely free at the same moment, so such work queues from the start.
+  std::shared_ptr<running_transaction> make(std::vector<participant> work) const {
+    bool spans_shards = false;
+    bool locks_a_shard = false;
+    for (participant const& one : work) {
+      spans_shards = spans_shards || one.shard != work.front().shard;
+      for (lock_request const& each : one.locks) locks_a_shard = locks_a_shard || !each.key;
+    }
+    return std::make_shared<running_transaction>(
+        client_, std::move(work),
+        spans_shards && locks_a_shard ? lock_strategy::enqueue_all : lock_strategy::try_all);
+  }
+
+  void send(single_call one) const {
+    group_id const shard = one.what.shard;
+    delivery const how = is_write(one.what.what) ? one.of_write : delivery::question;
+    data_request plain = plain_call{calls().shards(), std::move(one.what.locks), one.what.call};
+    byte_string const request = to_bytes(plain);
+    one.what.locks = std::move(std::get<plain_call>(plain).locks);
+    call_options const options = one.options;
+    calls().send(shard, how, request, options,
+                 [self = *this, sent = std::move(one)](call_status status, byte_view response) {
+                   bool const is_locked =
+                       status == call_status::done && std::ranges::equal(response, locked_response);
+                   is_locked ? self.enqueue(sent) : sent.then(status, response);
+                 });
+  }
+  void enqueue(single_call const& one) const {
+    if (client_->is_stopped) return one.then(call_status::not_running, {});
+    auto const queued = std::make_shared<running_transaction>(
+        client_, std::vector<participant>{one.what}, lock_strategy::in_order);
+    queued->run(resumed(one).options,
+                [self = *this, one](commit_protocol::ending how, responses const& results) {
+                  if (how.status == call_status::done) return one.then(how.status, results.front());
+                  if (how.cause != commit_protocol::obstacle::blocked_query)
+                    return one.then(how.status, {});
+                  self.send(self.resumed(one));  // a blocking query waits without its lock
+                });
+  }
+  single_call resumed(single_call one) const {
+    one.options.timeout = one.deadline - calls().clock().now();
+    return one;
+  }
+
+  std::shared_ptr<transaction_client> client_;
+};
+
+}  // namespace synod::inline SYNOD_ABI::detail::sharding
+
+#include "synod/base/detail/restore_macros.inc"
