@@ -15,7 +15,7 @@
 
 #include "synod/base/random.hpp"
 #include "synod/check.hpp"
-#include "tests/check/corpus.hpp"
+#include "tests/toolkit/check/corpus.hpp"
 
 namespace {
 

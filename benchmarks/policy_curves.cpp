@@ -18,7 +18,7 @@
 #include <vector>
 
 #include "synod/balance.hpp"
-#include "tests/resilience/classics.hpp"
+#include "tests/toolkit/resilience/classics.hpp"
 
 namespace {
 

@@ -24,7 +24,7 @@
 #include "synod/client.hpp"
 #include "synod/service.hpp"
 #include "synod/tls.hpp"
-#include "tests/tls/authority.hpp"
+#include "tests/runtime/tls/authority.hpp"
 
 namespace {
 

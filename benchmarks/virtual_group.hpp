@@ -28,7 +28,7 @@
 #include "synod/replica/record_host.hpp"
 #include "synod/store/memory_log.hpp"
 #include "synod/store/memory_record.hpp"
-#include "tests/resilience/simulation.hpp"
+#include "tests/toolkit/resilience/simulation.hpp"
 
 namespace bench {
 

@@ -50,7 +50,7 @@ find_package(SQLite3 QUIET)
 if(TARGET synod::asio AND TARGET synod::rocksdb AND TARGET SQLite3::SQLite3)
   find_library(SYNOD_LMDB_LIBRARY lmdb)
   if(SYNOD_LMDB_LIBRARY) # ./dev disk-state builds its own program.
-    add_executable(synod-disk-state-node EXCLUDE_FROM_ALL "${PROJECT_SOURCE_DIR}/tests/disk/large_state/node.cpp")
+    add_executable(synod-disk-state-node EXCLUDE_FROM_ALL "${PROJECT_SOURCE_DIR}/tests/runtime/disk/large_state/node.cpp")
     target_include_directories(synod-disk-state-node PRIVATE "${PROJECT_SOURCE_DIR}")
     target_link_libraries(synod-disk-state-node PRIVATE synod-library-node synod::rocksdb SQLite3::SQLite3 "${SYNOD_LMDB_LIBRARY}")
   endif()
@@ -79,16 +79,16 @@ find_package(Python3 QUIET COMPONENTS Interpreter)
 if(TARGET SQLite3::SQLite3 AND TARGET protobuf::protoc AND TARGET protobuf::libprotobuf AND Python3_FOUND)
   add_subdirectory(sqlite_node)
   add_test(NAME examples.synod-example-sqlite-node
-    COMMAND Python3::Interpreter -B "${PROJECT_SOURCE_DIR}/tests/raft/sqlite_node_kills.py"
+    COMMAND Python3::Interpreter -B "${PROJECT_SOURCE_DIR}/tests/toolkit/raft/sqlite_node_kills.py"
       $<TARGET_FILE:synod-example-sqlite-node>)
   set_tests_properties(examples.synod-example-sqlite-node PROPERTIES TIMEOUT 400)
 endif()
 if(TARGET synod::asio AND Python3_FOUND AND SYNOD_BUILD_TESTS AND "heavy" IN_LIST SYNOD_TESTS)
-  add_executable(synod-coordination-roles "${PROJECT_SOURCE_DIR}/tests/coordination/processes/roles.cpp")
+  add_executable(synod-coordination-roles "${PROJECT_SOURCE_DIR}/tests/runtime/coordination/processes/roles.cpp")
   synod_program_alias(synod-test-coordination.processes synod-coordination-roles) # what `./dev test --all -R` builds
   target_link_libraries(synod-coordination-roles PRIVATE synod::compiled)
   add_test(NAME coordination.processes
-    COMMAND Python3::Interpreter -B "${PROJECT_SOURCE_DIR}/tests/coordination/processes/run.py"
+    COMMAND Python3::Interpreter -B "${PROJECT_SOURCE_DIR}/tests/runtime/coordination/processes/run.py"
       $<TARGET_FILE:synod-coordination-roles>)
   set_tests_properties(coordination.processes PROPERTIES TIMEOUT 400)
 endif()

@@ -19,7 +19,7 @@ need_kubernetes() {
 }
 
 prepare_backend_zookeeper() {
-  local source=tests/backends/servers/curator to=$PWD/build/backends/curator
+  local source=tests/runtime/backends/servers/curator to=$PWD/build/backends/curator
   present javac || apt_install default-jdk-headless
   present mvn || apt_install maven
   present /usr/share/java/zookeeper.jar || apt_install libzookeeper-java
@@ -29,14 +29,14 @@ prepare_backend_zookeeper() {
       "-DoutputDirectory=$to"
   fi
   javac -cp "$to/*" -d "$to" $source/Contender.java
-  export SYNOD_TEST_CURATOR="$to:$to/*" SYNOD_TEST_KAZOO=$PWD/tests/backends/servers/kazoo_client.py
+  export SYNOD_TEST_CURATOR="$to:$to/*" SYNOD_TEST_KAZOO=$PWD/tests/runtime/backends/servers/kazoo_client.py
 }
 
 prepare_backend_consul() { from_conda_forge consul consul consul=1.7.3; }
 
 prepare_backend_kubernetes() {
   need_kubernetes
-  go_program tests/backends/servers/client-go build/backends/client-go
+  go_program tests/runtime/backends/servers/client-go build/backends/client-go
   export SYNOD_TEST_CLIENT_GO=$PWD/build/backends/client-go
 }
 

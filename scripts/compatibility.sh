@@ -6,7 +6,7 @@ rolling_upgrade() {
   build "${programs_preset:?}" synod-server synod-upgrade-roles synod-payment-roles
   local compiler=${CXX:-c++}
   if [[ $programs_preset == ?san ]]; then compiler=$(scripts/find-clang); fi # which builds the release sooner
-  CXX=$compiler with_sanitizer_reports python3 -B tests/compatibility/rolling_upgrade.py build/releases \
+  CXX=$compiler with_sanitizer_reports python3 -B tests/packaging/compatibility/rolling_upgrade.py build/releases \
     "build/$programs_preset/examples"
 }
 
@@ -17,12 +17,12 @@ cmd_compatibility() {
     case $check in
       sources)
         need tests backends synod-etcd python git
-        python3 -B tests/compatibility/released_sources.py
+        python3 -B tests/packaging/compatibility/released_sources.py
         ;;
       data)
         need server rocksdb python
         build "$programs_preset" synod-server synod-log
-        with_sanitizer_reports python3 -B tests/compatibility/stored_data.py --bin "build/$programs_preset/examples"
+        with_sanitizer_reports python3 -B tests/packaging/compatibility/stored_data.py --bin "build/$programs_preset/examples"
         ;;
       upgrade) rolling_upgrade ;;
       *) echo "compatibility: unknown check '$check'; choose sources, data or upgrade" >&2; exit 2 ;;
@@ -39,5 +39,5 @@ cmd_portability() {
     esac
   done
   need "${parts[@]}"
-  python3 -B tests/portability/run.py "$@"
+  python3 -B tests/packaging/portability/run.py "$@"
 }

@@ -4,8 +4,8 @@
 cmd_coverage() { # [module...]
   local folder=build/coverage targets=() pattern='' module failed=0
   for module in "$@"; do
-    if ! compgen -G "tests/$module/*_test.cpp" >/dev/null; then
-      echo "coverage: '$module' is not a test module; name a folder of tests/, such as file_log" >&2
+    if ! compgen -G "tests/*/$module/*_test.cpp" >/dev/null && [[ $module != support ]]; then
+      echo "coverage: '$module' is not a test module; name a folder of tests/toolkit, tests/runtime or tests/programs, such as file_log" >&2
       exit 2
     fi
     targets+=("synod-test-$module")

@@ -1,5 +1,5 @@
 # shellcheck shell=bash
-# ./dev etcd (tests/etcd/README.md), and the benchmarks that run etcd 3.7.
+# ./dev etcd (tests/programs/etcd/README.md), and the benchmarks that run etcd 3.7.
 
 pinned_etcd() { # [package]: prints the path of etcd 3.7 or one of its tools, built once into Go's per-user cache
   present go || { echo "dev: building etcd needs Go 1.27" >&2; exit 1; }
@@ -24,12 +24,12 @@ find_synod_etcd() { # makes SYNOD_ETCD an absolute path, and builds the program 
 
 prepare_etcd_differential() {
   link_pinned_etcd etcd server/v3
-  go_program tests/etcd/differential build/etcd/differential
+  go_program tests/programs/etcd/differential build/etcd/differential
 }
 
 prepare_etcd_clients() {
   link_pinned_etcd etcdctl etcdctl/v3
-  go_program tests/etcd/clients build/etcd/clients
+  go_program tests/programs/etcd/clients build/etcd/clients
 }
 
 prepare_etcd_kubernetes() {
@@ -66,7 +66,7 @@ cmd_etcd() {
   mkdir -p build/etcd
   for check in "${checks[@]}"; do
     "prepare_etcd_$check"
-    run=(python3 -B "$PWD/tests/etcd/run.py" --server "$SYNOD_ETCD" "$check" "$@")
+    run=(python3 -B "$PWD/tests/programs/etcd/run.py" --server "$SYNOD_ETCD" "$check" "$@")
     if [[ $check == kubernetes ]]; then run=(only_loopback "${run[@]}"); fi
     (cd "$caller_directory" && "${run[@]}") || failed=1
   done
@@ -87,7 +87,7 @@ bench_overload() { # benchmarks/overload/README.md
   local etcd status=0
   need python
   etcd=$(pinned_etcd)
-  go_program tests/etcd/overload build/bench/etcd-clients || return
+  go_program tests/programs/etcd/overload build/bench/etcd-clients || return
   find_synod_etcd
   build release synod-bench-overload
   python3 -B benchmarks/overload/targets.py --synod build/release/benchmarks/synod-bench-overload \

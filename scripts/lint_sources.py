@@ -25,11 +25,11 @@ UNITS = {
     "library": ("include/",),
     "tests": ("tests/",),
     # The helpers of the last two folders have the same names as some in "tests".
-    "sharding and simulation": ("tests/shard", "tests/sim/", "tests/adapters_rocksdb/", "tests/raft/"),
-    "reflection": ("tests/reflect/", "tests/must_not_compile/reflect_"),  # likewise
-    "allocation failures": ("tests/ring_out_of_memory/",),  # they replace operator new, as "tests" does
+    "sharding and simulation": ("tests/runtime/shard", "tests/runtime/sim/", "tests/toolkit/adapters_rocksdb/", "tests/toolkit/raft/"),
+    "reflection": ("tests/toolkit/reflect/", "tests/must_not_compile/reflect_"),  # likewise
+    "allocation failures": ("tests/toolkit/ring_out_of_memory/",),  # they replace operator new, as "tests" does
     "programs": ("",),
-    "consumers": ("tests/consumers/", "examples/sqlite_node/"),
+    "consumers": ("tests/packaging/consumers/", "examples/sqlite_node/"),
 }
 # clang-tidy 22 does not visit system headers. Outside the library, that is what ours are declared to be, and their
 # definitions are left out: otherwise each translation unit would check the whole library again.

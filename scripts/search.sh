@@ -19,7 +19,7 @@ cmd_soak() {
   need server python openssl-tool
   local folder=build/${programs_preset:?}
   build "$programs_preset" synod-soak-node synodctl synod-judge
-  with_sanitizer_reports python3 -B tests/soak/run.py --node "$folder/tests/soak/synod-soak-node" \
+  with_sanitizer_reports python3 -B tests/runtime/soak/run.py --node "$folder/tests/runtime/soak/synod-soak-node" \
     --synodctl "$folder/examples/synodctl" --judge "$folder/tests/synod-judge" "$@"
 }
 

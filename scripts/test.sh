@@ -33,13 +33,13 @@ test_files() { # file... [Catch2 option...]: compiles each test file alone, and 
     if [[ $file != /* ]]; then file=${caller_directory:?}/$file; fi
     if [[ -f $file ]]; then file=$(cd "$(dirname "$file")" && pwd -P)/${file##*/}; fi
     file=${file#"$(pwd -P)/"}
-    if [[ ! -f $file || ! $file =~ ^tests/([^/]+)/([^/]+_test)\.cpp$ ]]; then
-      echo "test: '$file' is not an existing file tests/MODULE/NAME_test.cpp" >&2
+    if [[ ! -f $file || ! $file =~ ^tests/([^/]+/)?([^/]+)/([^/]+_test)\.cpp$ ]]; then
+      echo "test: '$file' is not an existing file tests/AREA/MODULE/NAME_test.cpp" >&2
       exit 2
     fi
     files+=("$file")
-    programs+=("synod-test-${BASH_REMATCH[1]}-${BASH_REMATCH[2]}")
-    case ${BASH_REMATCH[1]} in backends | plot | proxy | server) preset=dev-all ;; esac
+    programs+=("synod-test-${BASH_REMATCH[2]}-${BASH_REMATCH[3]}")
+    case ${BASH_REMATCH[2]} in backends | plot | proxy | server) preset=dev-all ;; esac
   done
   preset=${SYNOD_PRESET:-$preset}
   need_for_tests "$preset"
@@ -139,7 +139,7 @@ test_cluster() {
   local server=$folder/examples/synod-server
   need server rocksdb python faketime iproute2 redis redis-server redis-py curl git openssl-tool
   build "$programs_preset" synod-server synod-server-quorums synod-log synodctl synod-judge
-  if go_program tests/cluster/go-redis build/go-redis; then
+  if go_program tests/programs/cluster/go-redis build/go-redis; then
     export SYNOD_GO_REDIS=$PWD/build/go-redis
   fi
   if [[ " $* " == *" --mutants "* ]]; then
@@ -147,6 +147,6 @@ test_cluster() {
     build "$programs_preset" synod-server-mutants
     server=$folder/tests/synod-server-mutants
   fi
-  with_sanitizer_reports python3 -B tests/cluster/run.py --server "$server" \
+  with_sanitizer_reports python3 -B tests/programs/cluster/run.py --server "$server" \
     --judge "$folder/tests/synod-judge" --quorums "$folder/tests/synod-server-quorums" "$@"
 }

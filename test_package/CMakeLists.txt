@@ -1,5 +1,5 @@
 # A project of its own that uses an installed synod: built by Conan's test and, by
-# tests/consumers/run, against a plain CMake install.
+# tests/packaging/consumers/run, against a plain CMake install.
 cmake_minimum_required(VERSION 4.4)
 project(synod_consumer LANGUAGES CXX)
 

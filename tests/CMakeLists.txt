@@ -1,6 +1,7 @@
-# One test a module, of every tests/<module>/*_test.cpp: to add a test, write the file. Modules that use the
+# One test a module, of every tests/<area>/<module>/*_test.cpp: to add a test, write the file. The areas are toolkit,
+# runtime, programs and packaging; what they share, such as support, stands beside them. Modules that use the
 # same templates share a program, `synod-test-<group>`; any other has its own, `synod-test-<module>`.
-# The tag `[tests/<module>]` chooses the cases in the files of one module.
+# The tag `[tests/<area>/<module>]` chooses the cases in the files of one module.
 
 set(SYNOD_TESTS "plain;modules;programs;heavy" CACHE STRING
   "Which: plain (without Catch2), modules (of the library), programs (of server, proxy, charts and backends), \
@@ -8,7 +9,7 @@ heavy (the longest cases, and the pages' code), searches (by simulation)")
 option(SYNOD_TESTS_MUTANTS "Tests of some modules once more under known wrong rules" OFF)
 option(SYNOD_TESTS_IN_GROUPS "Modules share programs: much faster for all of them, slower for one" ON)
 option(SYNOD_TESTS_UNITS "Compile the test files of a program as one translation unit" ON)
-set(SYNOD_TEST_FILES "" CACHE STRING "Test files that also get a program each, as tests/MODULE/NAME_test.cpp")
+set(SYNOD_TEST_FILES "" CACHE STRING "Test files that also get a program each, as tests/AREA/MODULE/NAME_test.cpp")
 option(SYNOD_TESTS_WITHOUT_CATCH "The same as SYNOD_TESTS=plain" OFF)
 if(SYNOD_TESTS_WITHOUT_CATCH)
   set(SYNOD_TESTS plain)
@@ -20,7 +21,7 @@ if("plain" IN_LIST SYNOD_TESTS)
   set_property(TEST ${plain_tests} APPEND PROPERTY LABELS extra) # what only ./dev test --all runs
 endif()
 include(synod-searches.cmake)
-add_subdirectory(soak)
+add_subdirectory(runtime/soak)
 if(NOT "modules" IN_LIST SYNOD_TESTS)
   return()
 endif()
@@ -61,6 +62,19 @@ if(TARGET synod::ranges)
   list(APPEND library synod::ranges)
 endif()
 
+file(GLOB tests CONFIGURE_DEPENDS RELATIVE "${CMAKE_CURRENT_SOURCE_DIR}" */*_test.cpp */*/*_test.cpp)
+set(modules "")
+foreach(file IN LISTS tests)
+  cmake_path(GET file PARENT_PATH folder)
+  cmake_path(GET folder FILENAME module)
+  if(folder_of_${module} AND NOT folder_of_${module} STREQUAL folder)
+    message(FATAL_ERROR "tests/${folder} and tests/${folder_of_${module}}: the names of modules must differ")
+  endif()
+  set(folder_of_${module} ${folder})
+  list(APPEND modules ${module})
+endforeach()
+list(SORT modules)
+
 # synod_group(<group> <module> ...). A module runs all cases of the program but those of the other modules,
 # so that none is left out, in whatever file it stands.
 set(durable_logs "file_log|adapters_rocksdb") # the cases of their laws stand in tests/support
@@ -73,8 +87,10 @@ macro(synod_group group)
         list(APPEND others support)
       endif()
       list(REMOVE_ITEM others ${module})
-      list(JOIN others "]~[tests/" others)
-      set(cases_of_${module} "~[tests/${others}]")
+      set(cases_of_${module} "")
+      foreach(other IN LISTS others)
+        string(APPEND cases_of_${module} "~[tests/${folder_of_${other}}]")
+      endforeach()
     endforeach()
   endif()
 endmacro()
@@ -110,7 +126,7 @@ if(NOT SYNOD_SHARED_CODE) # which favors the time of a whole build
   set(units_of_shard STORE LOG LOAD)
   set(units_of_shard_tcp STORE)
 endif()
-set(files_of_STORE "^admin/|/(kv_|released_handshakes|stored_formats)") # only these include coordination
+set(files_of_STORE "/admin/|/(kv_|released_handshakes|stored_formats)") # only these include coordination
 set(files_of_LOG "/log_")
 set(files_of_REMOTE "/remote_")
 set(files_of_LOAD "/load_")
@@ -191,9 +207,6 @@ function(synod_test)
   endif()
 endfunction()
 
-file(GLOB tests CONFIGURE_DEPENDS RELATIVE "${CMAKE_CURRENT_SOURCE_DIR}" */*_test.cpp)
-set(modules ${tests})
-list(TRANSFORM modules REPLACE "/.*" "")
 list(PREPEND modules shard backends coordination machine adapters_asio raft ring) # their units are the largest, and begin first
 list(REMOVE_DUPLICATES modules)
 if(NOT "programs" IN_LIST SYNOD_TESTS)
@@ -204,7 +217,7 @@ foreach(module IN LISTS modules)
     set(program_of_${module} synod-test-${module})
   endif()
   set(sources ${tests})
-  list(FILTER sources INCLUDE REGEX "^${module}/")
+  list(FILTER sources INCLUDE REGEX "^${folder_of_${module}}/")
   if(module STREQUAL "server") # the parts of apps/server that need no disk
     if(NOT SYNOD_MISSING_server)
       synod_test(NAME server SOURCES ${sources} LIBS synod::asio synod::tls CLI11::CLI11 synod-found::crypt
@@ -238,7 +251,7 @@ foreach(module IN LISTS modules)
     else()
       message(STATUS "synod: leaving out the tests of ${module}; they need synod::asio and synod::tls")
     endif()
-  elseif(module STREQUAL "backends") # starts real servers: see backends/servers.hpp
+  elseif(module STREQUAL "backends") # starts real servers: see runtime/backends/servers.hpp
     find_program(SYNOD_PATH_OF_ETCD etcd)
     find_program(SYNOD_PATH_OF_ETCDCTL etcdctl)
     find_program(SYNOD_PATH_OF_REDIS redis-server)
@@ -246,7 +259,7 @@ foreach(module IN LISTS modules)
         AND SYNOD_PATH_OF_ETCD AND SYNOD_PATH_OF_ETCDCTL AND SYNOD_PATH_OF_REDIS)
       set(remote synod::zookeeper synod::consul synod::kubernetes)
       if(TARGET synod::zookeeper AND TARGET synod::consul AND TARGET synod::kubernetes)
-        include(backends/servers/targets.cmake)
+        include(runtime/backends/servers/targets.cmake)
       else()
         message(STATUS "synod: leaving out the tests of ZooKeeper, Consul and Kubernetes; they need those components")
         list(FILTER sources EXCLUDE REGEX "${files_of_REMOTE}")
@@ -254,7 +267,7 @@ foreach(module IN LISTS modules)
       endif()
       synod_test(NAME backends SOURCES ${sources} LIBS synod::etcd synod::redis synod::tls synod::asio ${remote})
       set_property(TARGET synod-test-backends APPEND PROPERTY UNIT_EXAMPLES
-        "#include \"tests/backends/engine.cpp\"" "#include \"tests/backends/synod_engine.cpp\"")
+        "#include \"tests/runtime/backends/engine.cpp\"" "#include \"tests/runtime/backends/synod_engine.cpp\"")
       set_property(TEST backends backends.odd APPEND PROPERTY LABELS extra)
     else()
       message(STATUS "synod: leaving out the tests of backends; they need the components etcd, redis, "
@@ -304,8 +317,8 @@ foreach(long adapters_rocksdb adapters_rocksdb.odd service_tcp service_tcp.odd a
   endif()
 endforeach()
 
-add_subdirectory(docs)
+add_subdirectory(packaging/docs)
 if("programs" IN_LIST SYNOD_TESTS)
-  add_subdirectory(faults)
+  add_subdirectory(runtime/faults)
   add_subdirectory(tiers)
 endif()

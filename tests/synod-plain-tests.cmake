@@ -1,9 +1,9 @@
 # Tests that are no Catch program: plain mains, files that must not compile, and two units in one
 # program.
 
-# Every tests/no_exceptions/*.cpp is a program of its own, without exceptions and RTTI: 0 from main is success.
+# Every tests/toolkit/no_exceptions/*.cpp is a program of its own, without exceptions and RTTI: 0 from main is success.
 set(without_exceptions -fno-exceptions -fno-rtti)
-file(GLOB programs CONFIGURE_DEPENDS "${CMAKE_CURRENT_SOURCE_DIR}/no_exceptions/*.cpp")
+file(GLOB programs CONFIGURE_DEPENDS "${CMAKE_CURRENT_SOURCE_DIR}/toolkit/no_exceptions/*.cpp")
 foreach(program IN LISTS programs)
   cmake_path(GET program STEM name)
   add_executable(synod-no-exceptions-${name} ${program})
@@ -55,20 +55,20 @@ find_package(Python3 COMPONENTS Interpreter)
 if(CMAKE_SYSTEM_PROCESSOR MATCHES "x86_64|AMD64")
   foreach(level 0 2)
     foreach(unit plain avx2)
-      add_library(synod-two-isas-${level}-${unit} OBJECT two_isas/unit.cpp)
+      add_library(synod-two-isas-${level}-${unit} OBJECT packaging/two_isas/unit.cpp)
       target_link_libraries(synod-two-isas-${level}-${unit} PRIVATE synod::synod)
       target_compile_definitions(synod-two-isas-${level}-${unit} PRIVATE UNIT=${unit} SYNOD_ISA_NAMESPACES)
       target_compile_options(synod-two-isas-${level}-${unit} PRIVATE -O${level} -fno-sanitize=all)
       set_target_properties(synod-two-isas-${level}-${unit} PROPERTIES SYNOD_OWN_CODE ON)
     endforeach()
     target_compile_options(synod-two-isas-${level}-avx2 PRIVATE -mavx2)
-    add_executable(synod-two-isas-${level} two_isas/main.cpp
+    add_executable(synod-two-isas-${level} packaging/two_isas/main.cpp
       $<TARGET_OBJECTS:synod-two-isas-${level}-plain> $<TARGET_OBJECTS:synod-two-isas-${level}-avx2>)
     set_target_properties(synod-two-isas-${level} PROPERTIES SYNOD_OWN_CODE ON)
     add_test(NAME two_isas.${level} COMMAND synod-two-isas-${level})
     if(Python3_FOUND AND CMAKE_OBJDUMP)
       add_test(NAME two_isas.${level}.disassembly
-        COMMAND "${Python3_EXECUTABLE}" "${CMAKE_CURRENT_SOURCE_DIR}/two_isas/check.py"
+        COMMAND "${Python3_EXECUTABLE}" "${CMAKE_CURRENT_SOURCE_DIR}/packaging/two_isas/check.py"
           "${CMAKE_OBJDUMP}"
           $<TARGET_OBJECTS:synod-two-isas-${level}-plain>
           $<TARGET_OBJECTS:synod-two-isas-${level}-avx2>)
@@ -77,8 +77,8 @@ if(CMAKE_SYSTEM_PROCESSOR MATCHES "x86_64|AMD64")
 endif()
 
 if(LINUX)
-  add_library(synod-hidden-library SHARED hidden_visibility/library.cpp)
-  add_executable(synod-hidden-visibility hidden_visibility/main.cpp)
+  add_library(synod-hidden-library SHARED packaging/hidden_visibility/library.cpp)
+  add_executable(synod-hidden-visibility packaging/hidden_visibility/main.cpp)
   set_target_properties(synod-hidden-library synod-hidden-visibility PROPERTIES
     CXX_VISIBILITY_PRESET hidden SYNOD_OWN_CODE ON)
   target_link_libraries(synod-hidden-library PUBLIC synod::synod)
@@ -94,7 +94,7 @@ check_cxx_source_compiles("int main() {}" SYNOD_HAS_THREAD_SANITIZER)
 unset(CMAKE_REQUIRED_FLAGS)
 if(SYNOD_HAS_THREAD_SANITIZER)
   foreach(part ring holder loads kv)
-    add_executable(synod-${part}-threads threads/${part}.cpp)
+    add_executable(synod-${part}-threads runtime/threads/${part}.cpp)
     target_link_libraries(synod-${part}-threads PRIVATE synod::synod)
     target_compile_options(synod-${part}-threads PRIVATE ${thread_sanitizer})
     target_link_options(synod-${part}-threads PRIVATE ${thread_sanitizer})
@@ -104,13 +104,13 @@ if(SYNOD_HAS_THREAD_SANITIZER)
   endforeach()
   target_compile_options(synod-holder-threads PRIVATE -O0)
 else()
-  message(STATUS "synod: leaving out tests/threads; the compiler has no thread sanitizer")
+  message(STATUS "synod: leaving out tests/runtime/threads; the compiler has no thread sanitizer")
 endif()
 
 # A service under bad input, many threads and kill -9: watched by the sanitizers of the build, or else by the
 # thread sanitizer. Not optimised, which compiles much faster.
 if(TARGET synod::asio)
-  add_executable(synod-service-threads threads/service.cpp)
+  add_executable(synod-service-threads runtime/threads/service.cpp)
   target_link_libraries(synod-service-threads PRIVATE synod::asio)
   target_include_directories(synod-service-threads PRIVATE "${PROJECT_SOURCE_DIR}")
   target_compile_options(synod-service-threads PRIVATE -O0)
@@ -128,7 +128,7 @@ add_test(NAME format
     "-DCOMPILER=${CMAKE_CXX_COMPILER}"
     "-DINCLUDES=$<TARGET_PROPERTY:synod-two-units,INCLUDE_DIRECTORIES>"
     "-DOUT=${CMAKE_CURRENT_BINARY_DIR}/format"
-    -P "${CMAKE_CURRENT_SOURCE_DIR}/format/check.cmake")
+    -P "${CMAKE_CURRENT_SOURCE_DIR}/toolkit/format/check.cmake")
 set_tests_properties(format PROPERTIES TIMEOUT 300 SKIP_REGULAR_EXPRESSION "SKIPPED: ")
 
 if(Python3_FOUND)

@@ -1,19 +1,19 @@
 # Programs that search where a test only looks: ./dev sim, ./dev mutants, ./dev test --cluster.
 
 # Simulated clusters. A hundred seeds are a test.
-add_executable(synod-sim sim/search.cpp)
-add_executable(synod-mutants EXCLUDE_FROM_ALL sim/mutants.cpp)
-add_executable(synod-time-to-find EXCLUDE_FROM_ALL sim/time_to_find.cpp)
+add_executable(synod-sim runtime/sim/search.cpp)
+add_executable(synod-mutants EXCLUDE_FROM_ALL runtime/sim/mutants.cpp)
+add_executable(synod-time-to-find EXCLUDE_FROM_ALL runtime/sim/time_to_find.cpp)
 target_compile_definitions(synod-mutants PRIVATE SYNOD_MUTANTS=1)
 target_compile_definitions(synod-time-to-find PRIVATE SYNOD_MUTANTS=1)
 # Whole nodes: ./dev sim --nodes. One program serves seeds and mutants, at -O1 to compile sooner.
-add_executable(synod-node-sim EXCLUDE_FROM_ALL sim/node/protocols.cpp sim/node/typed_services.cpp sim/node/search.cpp)
+add_executable(synod-node-sim EXCLUDE_FROM_ALL runtime/sim/node/protocols.cpp runtime/sim/node/typed_services.cpp runtime/sim/node/search.cpp)
 target_compile_definitions(synod-node-sim PRIVATE SYNOD_MUTANTS=1)
 # Sharded services, likewise: ./dev sim --shards.
-add_executable(synod-shard-sim EXCLUDE_FROM_ALL sim/shard/programs.cpp sim/shard/recovery_search.cpp sim/shard/search.cpp)
+add_executable(synod-shard-sim EXCLUDE_FROM_ALL runtime/sim/shard/programs.cpp runtime/sim/shard/recovery_search.cpp runtime/sim/shard/search.cpp)
 target_compile_definitions(synod-shard-sim PRIVATE SYNOD_MUTANTS=1)
 if(NOT SYNOD_SHARED_CODE)
-  target_sources(synod-shard-sim PRIVATE sim/shard/node.cpp)
+  target_sources(synod-shard-sim PRIVATE runtime/sim/shard/node.cpp)
   target_compile_definitions(synod-shard-sim PRIVATE SYNOD_SEPARATE_COMPILATION)
   target_compile_options(synod-node-sim PRIVATE -O1)
   target_compile_options(synod-shard-sim PRIVATE -O1)
@@ -23,8 +23,8 @@ foreach(search synod-sim synod-node-sim synod-shard-sim synod-mutants synod-time
   target_include_directories(${search} PRIVATE "${PROJECT_SOURCE_DIR}")
 endforeach()
 
-# What judges the histories of tests/cluster: ./dev test --cluster. It must tell right from wrong itself.
-add_executable(synod-judge cluster/judge.cpp)
+# What judges the histories of tests/programs/cluster: ./dev test --cluster. It must tell right from wrong itself.
+add_executable(synod-judge programs/cluster/judge.cpp)
 target_link_libraries(synod-judge PRIVATE synod::synod)
 set_target_properties(synod-judge PROPERTIES SYNOD_OWN_CODE ON)
 
@@ -32,18 +32,18 @@ set_target_properties(synod-judge PROPERTIES SYNOD_OWN_CODE ON)
 # ./dev test --cluster --mutants. Built on demand.
 if(SYNOD_BUILD_EXAMPLES AND SYNOD_BUILD_PROGRAMS AND NOT SYNOD_MISSING_server)
   file(GLOB server CONFIGURE_DEPENDS "${PROJECT_SOURCE_DIR}/apps/server/*.cpp" "${PROJECT_SOURCE_DIR}/apps/daemon/*.cpp")
-  add_executable(synod-server-mutants EXCLUDE_FROM_ALL ${server} cluster/mutant.cpp)
+  add_executable(synod-server-mutants EXCLUDE_FROM_ALL ${server} programs/cluster/mutant.cpp)
   target_compile_definitions(synod-server-mutants PRIVATE SYNOD_MUTANTS=1)
   target_link_libraries(synod-server-mutants PRIVATE synod-server-libraries)
 
   # The server with other quorums than a majority. Not optimised, which compiles much faster.
-  add_executable(synod-server-quorums EXCLUDE_FROM_ALL cluster/quorum_node.cpp)
+  add_executable(synod-server-quorums EXCLUDE_FROM_ALL programs/cluster/quorum_node.cpp)
   target_compile_options(synod-server-quorums PRIVATE -O0)
   target_link_libraries(synod-server-quorums PRIVATE synod-server-main)
 endif()
 
 # Every pair there is: too many questions for the sanitizers.
-add_executable(synod-quorum-pairs EXCLUDE_FROM_ALL quorum_expression/pairs.cpp)
+add_executable(synod-quorum-pairs EXCLUDE_FROM_ALL toolkit/quorum_expression/pairs.cpp)
 target_link_libraries(synod-quorum-pairs PRIVATE synod::synod)
 target_include_directories(synod-quorum-pairs PRIVATE "${PROJECT_SOURCE_DIR}")
 
@@ -59,7 +59,7 @@ add_test(NAME sim.nodes COMMAND synod-node-sim --seeds $<IF:$<BOOL:${is_sanitize
 add_test(NAME sim.shards COMMAND synod-shard-sim --seeds $<IF:$<BOOL:${is_sanitized}>,240,500>)
 add_test(NAME sim.recoveries COMMAND synod-shard-sim --recoveries --seeds $<IF:$<BOOL:${is_sanitized}>,60,500>)
 set_tests_properties(sim.search sim.nodes sim.shards sim.recoveries PROPERTIES TIMEOUT 1800 COST 30 LABELS exhaustive)
-file(GLOB histories CONFIGURE_DEPENDS "${CMAKE_CURRENT_SOURCE_DIR}/cluster/histories/*.txt")
+file(GLOB histories CONFIGURE_DEPENDS "${CMAKE_CURRENT_SOURCE_DIR}/programs/cluster/histories/*.txt")
 foreach(history IN LISTS histories)
   cmake_path(GET history STEM name)
   add_test(NAME judge.${name} COMMAND synod-judge ${history})

@@ -24,8 +24,8 @@ function(synod_test_unit target unit)
   file(GENERATE OUTPUT "${file}" CONTENT "$<JOIN:${includes},\n>\n$<JOIN:${bodies},\n>\n$<JOIN:${examples},\n>\n")
 endfunction()
 
-# synod_test_sources(<target> <unit> <file> ...): the namespace of tests/zab/a_test.cpp is tests_zab_a_test_cpp. A
-# file that opens a namespace of the library, or chooses its headers, stays by itself.
+# synod_test_sources(<target> <unit> <file> ...): the namespace of tests/toolkit/zab/a_test.cpp is
+# tests_toolkit_zab_a_test_cpp. A file that opens a namespace of the library, or chooses its headers, stays by itself.
 function(synod_test_sources target unit)
   synod_test_unit(${target} ${unit})
   foreach(file IN LISTS ARGN)
@@ -45,13 +45,13 @@ function(synod_test_sources target unit)
 endfunction()
 
 # synod_test_files_alone(<target> <file> ...): those of the files that SYNOD_TEST_FILES names also become programs,
-# built like <target>: synod-test-zab-a_test for tests/zab/a_test.cpp. See `./dev test FILE`.
+# built like <target>: synod-test-zab-a_test for tests/toolkit/zab/a_test.cpp. See `./dev test FILE`.
 function(synod_test_files_alone target)
   foreach(file IN LISTS ARGN)
     if(NOT "tests/${file}" IN_LIST SYNOD_TEST_FILES)
       continue()
     endif()
-    string(REGEX REPLACE "(.+)/(.+)\\.cpp" "synod-test-\\1-\\2" name "${file}")
+    string(REGEX REPLACE "^(.+/)?([^/]+)/([^/]+)\\.cpp$" "synod-test-\\2-\\3" name "${file}")
     set(examples "${CMAKE_CURRENT_BINARY_DIR}/units/${name}-examples.cpp")
     file(GENERATE OUTPUT "${examples}" CONTENT "$<JOIN:$<TARGET_PROPERTY:${target},UNIT_EXAMPLES>,\n>\n")
     add_executable(${name} EXCLUDE_FROM_ALL "${file}" "${examples}")

@@ -25,7 +25,7 @@ import tempfile
 import time
 
 here = pathlib.Path(__file__).resolve().parent
-sys.path[:0] = [str(here), str(here.parents[1] / "tests" / "cluster")]
+sys.path[:0] = [str(here), str(here.parents[1] / "tests/programs/cluster")]
 
 # pylint: disable=wrong-import-position
 import beside  # noqa: E402

@@ -11,7 +11,7 @@ from pathlib import Path
 from statistics import median
 
 ROOT = Path(__file__).resolve().parents[2]
-sys.path += [str(ROOT / "benchmarks" / "cluster"), str(ROOT / "tests" / "cluster")]
+sys.path += [str(ROOT / "benchmarks" / "cluster"), str(ROOT / "tests/programs/cluster")]
 
 from harness.processes import cpu_seconds  # type: ignore[import-not-found]  # noqa: E402
 from sections import parse_options, run_sections, verdict  # type: ignore[import-not-found]  # noqa: E402

@@ -15,7 +15,7 @@ from statistics import median
 from threading import Event
 
 ROOT = Path(__file__).resolve().parents[2]
-sys.path += [str(ROOT / folder) for folder in ("benchmarks/cluster", "tests/cluster", "tests/etcd")]
+sys.path += [str(ROOT / folder) for folder in ("benchmarks/cluster", "tests/programs/cluster", "tests/programs/etcd")]
 
 from harness.outcome import expect, expect_equal  # type: ignore[import-not-found]  # noqa: E402
 from harness.processes import cpu_seconds  # type: ignore[import-not-found]  # noqa: E402

@@ -16,7 +16,7 @@ WARNING = "ulimit -d allows"
 
 
 def check_warning(program: Path, work: Path) -> None:
-    """Not in tests/programs, since sanitizers cannot run under RLIMIT_DATA."""
+    """Not in tests/programs/processes, since sanitizers cannot run under RLIMIT_DATA."""
     with Nodes(program, work, "--memory-mib", 512, data_limit_mib=256) as nodes:
         nodes.start(1)
         wait_until(lambda: f"{WARNING} 256 MiB, but these settings may need 512 MiB" in nodes.log(1), 10,

@@ -8,7 +8,7 @@ from functools import partial
 from pathlib import Path
 
 ROOT = Path(__file__).resolve().parents[2]
-sys.path += [str(ROOT / folder) for folder in ("benchmarks/cluster", "tests/cluster", "tests/etcd", "tests/programs")]
+sys.path += [str(ROOT / folder) for folder in ("benchmarks/cluster", "tests/programs/cluster", "tests/programs/etcd", "tests/programs/processes")]
 
 from budget_memory import memory  # noqa: E402
 from budget_renewals import renewals  # noqa: E402

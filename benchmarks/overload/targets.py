@@ -13,7 +13,7 @@ from pathlib import Path
 from urllib.request import ProxyHandler, build_opener
 
 ROOT = Path(__file__).resolve().parents[2]
-sys.path += [str(ROOT / folder) for folder in ("benchmarks/cluster", "tests/cluster", "tests/etcd")]
+sys.path += [str(ROOT / folder) for folder in ("benchmarks/cluster", "tests/programs/cluster", "tests/programs/etcd")]
 
 from harness.outcome import Failure, wait_until  # type: ignore[import-not-found]  # noqa: E402
 from harness.processes import end, free_ports, resident_bytes, spawn  # type: ignore[import-not-found]  # noqa: E402

@@ -12,7 +12,7 @@ from pathlib import Path
 from statistics import median
 
 ROOT = Path(__file__).resolve().parents[2]
-sys.path += [str(ROOT / folder) for folder in ("benchmarks/cluster", "benchmarks/coordination", "tests/cluster")]
+sys.path += [str(ROOT / folder) for folder in ("benchmarks/cluster", "benchmarks/coordination", "tests/programs/cluster")]
 
 from harness.outcome import Failure  # type: ignore[import-not-found]  # noqa: E402
 from harness.processes import cpu_seconds, open_files, resident_bytes  # type: ignore[import-not-found]  # noqa: E402

@@ -23,9 +23,9 @@ inline int bound_socket(int type, std::uint16_t port) {
 }
 
 /// A port on loopback that stays free also while nobody listens there. It is none of those that the
-/// system gives to whoever connects (32768 and up), nor one of tests/cluster (20000 and up). Tests
-/// that run side by side have different ones: a block of ports belongs to the process that holds
-/// its first number for UDP, which it does until it ends.
+/// system gives to whoever connects (32768 and up), nor one of tests/programs/cluster (20000 and
+/// up). Tests that run side by side have different ones: a block of ports belongs to the process
+/// that holds its first number for UDP, which it does until it ends.
 inline std::uint16_t free_port() {
   constexpr std::uint32_t block = 100;
   static std::uint32_t next = static_cast<std::uint32_t>(getpid()) % 100 * block;

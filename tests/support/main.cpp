@@ -41,8 +41,8 @@ void add_tag(Catch::TestCaseInfo& info, std::string_view tag) {
 #endif
 }
 
-/// Several modules share a program, so every case gets its folder as a tag: `[tests/raft]`. Every
-/// other one gets `[odd]`, by which two processes share a module.
+/// Several modules share a program, so every case gets its folder as a tag: `[tests/toolkit/raft]`.
+/// Every other one gets `[odd]`, by which two processes share a module.
 void tag_cases() {
   int number = 0;
   for (auto const& test : Catch::getRegistryHub().getTestCaseRegistry().getAllTests()) {

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSL-1.0
-// Scratch copies of the archives in tests/compatibility/fixtures.
+// Scratch copies of the archives in tests/packaging/compatibility/fixtures.
 #pragma once
 
 #include <cstdlib>
@@ -23,7 +23,7 @@ class stored_fixture : public scratch_directory {
  private:
   // Under ccache __FILE__ is relative to the build directory, which holds the working directory.
   static fs::path archives() {
-    fs::path const path = fs::path(__FILE__).parent_path() / "../compatibility/fixtures";
+    fs::path const path = fs::path(__FILE__).parent_path() / "../packaging/compatibility/fixtures";
     fs::path base = fs::current_path();
     while (!fs::exists(base / path) && base.has_relative_path()) base = base.parent_path();
     return base / path;

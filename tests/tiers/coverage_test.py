@@ -35,8 +35,8 @@ class Tiers(unittest.TestCase):
 
     def test_every_mutant_is_run(self):
         defined = re.findall(r"SYNOD_MUTANT\(\s*(\w+)", text("include/**/*pp", "apps/**/*pp"))
-        lists = text("tests/synod-mutants.cmake", "tests/sim/mutants.cpp", "tests/sim/node/search.cpp",
-                     "tests/sim/shard/search.cpp", "tests/sim/shard/recovery_search.hpp", "tests/cluster/run.py")
+        lists = text("tests/synod-mutants.cmake", "tests/runtime/sim/mutants.cpp", "tests/runtime/sim/node/search.cpp",
+                     "tests/runtime/sim/shard/search.cpp", "tests/runtime/sim/shard/recovery_search.hpp", "tests/programs/cluster/run.py")
         self.assert_subset(set(defined), set(re.findall(r"\w+", lists)))
 
     def test_every_hidden_case_is_long_or_a_worker(self):
@@ -72,7 +72,7 @@ class Tiers(unittest.TestCase):
             self.assertEqual(legs(tier) - set().union(*matches.values()), set())
 
     def test_every_way_to_consume_and_every_algorithm_benchmark_has_a_leg(self):
-        ways = {f"consumer-{way}" for way in re.findall(r"^way_([\w-]+)\(", text("tests/consumers/run"), re.MULTILINE)}
+        ways = {f"consumer-{way}" for way in re.findall(r"^way_([\w-]+)\(", text("tests/packaging/consumers/run"), re.MULTILINE)}
         self.assert_subset(ways - {"consumer-separate"}, legs("run"))
         self.assert_subset(ways - {"consumer-copy", "consumer-pkg-config"}, legs("release-check"))
         topics = re.search(r"local names=\((.*)\)", text("scripts/bench.sh"))[1].split()
@@ -90,18 +90,18 @@ class Tiers(unittest.TestCase):
         self.assertEqual([each for each in messages if not each.startswith("synod: leaving out ")], [])
 
     def test_every_platform_and_third_party_suite_has_a_leg(self):
-        table = next(node.value for node in ast.parse(text("tests/portability/run.py")).body
+        table = next(node.value for node in ast.parse(text("tests/packaging/portability/run.py")).body
                      if isinstance(node, ast.AnnAssign) and node.target.id == "ROWS")
         expected = {f"portability-{key.value}" for key in table.keys}
         expected |= {f"etcd-{name}" for name in re.findall(r"^prepare_etcd_(\w+)", text("scripts/etcd.sh"), re.MULTILINE)}
-        expected |= {f"backends-{path.stem.removesuffix('_test')}" for path in files("tests/backends/servers/*_test.cpp")}
+        expected |= {f"backends-{path.stem.removesuffix('_test')}" for path in files("tests/runtime/backends/servers/*_test.cpp")}
         self.assert_subset(expected, legs("release-check"))
 
     def test_every_test_script_has_a_caller(self):
         callers = text("dev", "scripts/*.sh", ".ci/run", ".ci/release-check", "examples/CMakeLists.txt",
-                       "tests/**/CMakeLists.txt", "tests/*.cmake", "tests/consumers/run")
+                       "tests/**/CMakeLists.txt", "tests/*.cmake", "tests/packaging/consumers/run")
         is_script = re.compile(r"\A#!|^if __name__|^(sys\.exit|unittest\.main)\(", re.MULTILINE)
-        scripts = [path for path in files("tests/*", "tests/**/*.py", "tests/*/*") if path.suffix in ("", ".py")
+        scripts = [path for path in files("tests/*", "tests/**/*.py", "tests/*/*", "tests/*/*/*") if path.suffix in ("", ".py")
                    and path.name not in GENERATORS and is_script.search(path.read_text(encoding="utf-8"))]
         self.assertTrue(scripts)
         for script in scripts:

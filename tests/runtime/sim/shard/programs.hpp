@@ -1,0 +1,51 @@
+// SPDX-License-Identifier: BSL-1.0
+// The two versions of the simulated program. The second adds the coordination machines.
+#pragma once
+
+#include <cstdint>
+
+#include "synod/coordination/counter_machine.hpp"
+#include "synod/coordination/lock_machine.hpp"
+#include "synod/coordination/queue_machine.hpp"
+#include "synod/coordination/registry_machine.hpp"
+#include "synod/coordination/store_machine.hpp"
+#include "synod/runtime/shard/machine/shard_state.hpp"
+#include "synod/runtime/shard/machine/typed_shard.hpp"
+#include "synod/shard/sharded.hpp"
+#include "tests/runtime/sim/shard/ledger.hpp"
+
+namespace synod::test::shard_sim {
+
+struct plain_bank {
+  using calls = calls_with_parts<>;
+
+  part<ledger> accounts{};
+};
+
+struct coordinated_bank {
+  using calls = calls_with_parts<>;
+  static constexpr std::uint32_t version = 1;
+
+  part<ledger> accounts{};
+  part<lease_table> leases{};
+  part<coordination::store_machine> store{};
+  part<coordination::lock_machine> locks{{.max_ttl = seconds(5)}};
+  part<coordination::queue_machine> queues{};
+  part<coordination::counter_machine> counters{};
+  part<coordination::registry_machine> services{};
+};
+
+/// It works with nodes of both versions.
+struct bank_client : sharded<coordinated_bank> {
+  explicit bank_client(detail::sharding::shard_calls& to) : sharded(to) {}
+};
+
+enum class program : std::uint8_t { plain, coordinated };
+
+detail::sharding::local_program describe(program which);
+detail::sharding::state_factory state_factory_of(program which, ledger initial,
+                                                 transaction_limits const& limits);
+program program_in(detail::sharding::shard_state const& state);
+ledger const& ledger_in(detail::sharding::shard_state const& state);
+
+}  // namespace synod::test::shard_sim
