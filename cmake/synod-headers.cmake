@@ -447,6 +447,7 @@ set(SYNOD_HEADERS
   # adapters that need no more than the system
   synod/service/reject_command.hpp
   synod/wire/byte_buffer.hpp
+  synod/wire/detail/peer_hooks.hpp
   synod/wire/encryption.hpp
   synod/wire/peer_address.hpp
   synod/wire/peer_handler.hpp
@@ -1033,7 +1034,6 @@ set(SYNOD_HEADERS
   synod/runtime/wire/handshake_queue.hpp
   synod/runtime/wire/link_lanes.hpp
   synod/runtime/wire/peer_frames.hpp
-  synod/runtime/wire/peer_hooks.hpp
   synod/runtime/wire/peer_link.hpp
   synod/runtime/wire/redial_pause.hpp
   synod/runtime/wire/shared_checksum.hpp

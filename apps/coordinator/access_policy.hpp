@@ -20,15 +20,15 @@
 namespace synod_coordinator {
 
 /// Use it only in the node's thread. It must outlive the node's connections.
-class access_policy final : public synod::adapters::detail::access_rules {
+class access_policy final : public synod::runtime::access_rules {
  public:
-  using client = synod::adapters::detail::client_identity;
-  using decision = synod::adapters::detail::access_decision;
+  using client = synod::runtime::client_identity;
+  using decision = synod::runtime::access_decision;
   using bytes = std::span<std::byte const>;
 
   /// Without `rules`, only the calls for administrators are denied. No client has connected yet.
   /// `state` returns this node's, which may lag.
-  void guard(synod::adapters::detail::client_port& port, std::optional<permissions> rules,
+  void guard(synod::runtime::client_port& port, std::optional<permissions> rules,
              std::function<co::machine const&()> state) {
     port_ = &port;
     rules_ = std::move(rules);
@@ -44,7 +44,7 @@ class access_policy final : public synod::adapters::detail::access_rules {
   }
 
   decision decide(client const& who, bytes call) const override {
-    namespace node = synod::adapters::detail;
+    namespace node = synod::runtime;
     if (auto const own = node::read_admin_message<node::admin_request>(call)) {
       bool const changes = !std::holds_alternative<node::read_node_status>(*own);
       if (!may_manage(who, changes)) return {.missing = missing_to_manage(changes)};
@@ -68,7 +68,7 @@ class access_policy final : public synod::adapters::detail::access_rules {
     return changes ? "administer cluster" : "read cluster";
   }
   std::string describe(bytes call) const override {
-    namespace node = synod::adapters::detail;
+    namespace node = synod::runtime;
     if (auto const own = node::read_admin_message<node::admin_request>(call))
       return action_of(*own);
     classified_call const* const type = type_of_call(call);
@@ -123,7 +123,7 @@ class access_policy final : public synod::adapters::detail::access_rules {
     return text + " " + wanted.names.key + (needs_star ? "*" : "");
   }
 
-  synod::adapters::detail::client_port* port_ = nullptr;
+  synod::runtime::client_port* port_ = nullptr;
   std::optional<permissions> rules_;
   std::function<co::machine const&()> state_;
 };

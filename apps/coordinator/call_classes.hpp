@@ -74,7 +74,7 @@ struct call_class {
     return *this;
   }
   call_class& noting(char const* name, std::string const& text) {
-    return fields += synod::adapters::detail::audit_field(name, text), *this;
+    return fields += synod::runtime::audit_field(name, text), *this;
   }
   call_class& counting(char const* name, auto number) {
     return fields += std::string{" "} + name + "=" + std::to_string(number), *this;

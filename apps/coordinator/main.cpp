@@ -103,7 +103,7 @@ void serve(coordinator_options const& options, synod_daemon::node_process& proce
   synod::service<synod::coordination::machine> running{process.loop(), chosen, std::move(initial),
                                                        tuning};
   running.node().attach(ending);
-  synod::adapters::detail::client_port& port = *running.node().synod_client_port();
+  synod::runtime::client_port& port = *running.node().synod_client_port();
   policy.guard(port, std::move(rules), [&]() -> co::machine const& {
     return running.node().state().inner().value<co::machine>();
   });

@@ -15,13 +15,13 @@ namespace synod_daemon {
 struct client_access {
   bool authenticates = false;  ///< otherwise every client administers
   std::vector<std::string> administrators{};
-  synod::adapters::detail::access_requirement const* requirement = nullptr;
+  synod::runtime::access_requirement const* requirement = nullptr;
 
   bool blocks_clients() const noexcept {
     return requirement != nullptr && requirement->blocks_clients();
   }
   /// Writes the audit line. Returns why the action must not proceed; otherwise nothing.
-  std::string authorize(event_log& out, synod::adapters::detail::client_identity const& who,
+  std::string authorize(event_log& out, synod::runtime::client_identity const& who,
                         std::string const& action) const {
     bool const is_allowed =
         !authenticates || std::ranges::any_of(administrators, [&](std::string const& name) {

@@ -91,10 +91,10 @@ opened_log open(node_options const& options, std::function<void()> on_progress) 
 // only ran Raft, and its members never changed. Later servers record the protocol before their
 // first entry. The protocol is written last, so that an interrupted attempt is repeated.
 void add_notes_missing_from_format_1(synod::any_log& log, std::string const& data) {
-  if (log.note(synod::protocol_note) || adapters::is_unused(log)) return;
+  if (log.note(synod::protocol_note) || synod::runtime::is_unused(log)) return;
   if (!log.note(synod::founders_note))
-    log.put_note(synod::founders_note, adapters::members_in(log));
-  if (adapters::write_note(log, synod::protocol_note, "raft").code != synod::errc::ok) {
+    log.put_note(synod::founders_note, synod::runtime::members_in(log));
+  if (synod::runtime::write_note(log, synod::protocol_note, "raft").code != synod::errc::ok) {
     throw failure{exit_data, data + ": " + log.last_error()};
   }
 }
@@ -108,7 +108,7 @@ void leave_alone(node_options const& options, synod::service_options const& serv
   if (std::string const protocol = log.note(synod::protocol_note).value_or("raft");
       synod::keeps_term_and_vote(protocol)) {
     if (auto const wrong =
-            adapters::detail::check_that_none_runs(options.cluster, protocol, addresses, &service))
+            synod::runtime::check_that_none_runs(options.cluster, protocol, addresses, &service))
       throw failure{exit_data, options.data + ": " + wrong->what()};
   }
   std::string const at = to_text(options.own_address());
@@ -118,7 +118,7 @@ void leave_alone(node_options const& options, synod::service_options const& serv
     throw failure{exit_data, text_of(options.data, ": ", to_text(wrong), " ", log.last_error())};
   }
   // The log of an earlier release may not know those in --peers.
-  if (adapters::write_note(log, synod::detail::former_nodes_note, addresses).code !=
+  if (synod::runtime::write_note(log, synod::detail::former_nodes_note, addresses).code !=
       synod::errc::ok)
     throw failure{exit_data, options.data + ": " + log.last_error()};
   out.info(text_of("from now on node ", options.id, " is a single-node cluster, at ", at,
@@ -133,8 +133,8 @@ void drop_access_rules(node_options const& options, event_log& out) {
   if (changes % 2 == 0) return out.info("this node knows of no access rules");
   if (!out.audit({}, true, "drop_access_rules"))
     throw failure{exit_internal, "the audit line cannot be written; nothing was changed"};
-  if (adapters::write_note(log, synod::detail::access_note, std::to_string(changes + 1)).code !=
-      synod::errc::ok)
+  if (synod::runtime::write_note(log, synod::detail::access_note, std::to_string(changes + 1))
+          .code != synod::errc::ok)
     throw failure{exit_data, options.data + ": " + log.last_error()};
   out.info("once this node has started, the cluster no longer requires " + options.rules_flag +
            ". Any node that starts with it makes it required again");

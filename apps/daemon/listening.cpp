@@ -10,8 +10,8 @@ namespace synod_daemon {
 acceptor_list listen_for_clients(boost::asio::io_context& loop,
                                  synod::adapters::peer_address const& where) {
   acceptor_list acceptors;
-  auto [failed, endpoints] = synod::adapters::detail::look_up_now(where.host, where.port);
-  if (!failed) failed = synod::adapters::detail::open_listeners(loop, endpoints, acceptors);
+  auto [failed, endpoints] = synod::runtime::look_up_now(where.host, where.port);
+  if (!failed) failed = synod::runtime::open_listeners(loop, endpoints, acceptors);
   if (failed) {
     throw failure{exit_address,
                   "--listen: " + to_text(where) + " cannot be bound: " + failed.message()};

@@ -51,7 +51,7 @@ void event_log::write(log_level level, std::string_view text) {
   if (speaks(level)) write_always(level, text);
 }
 
-bool event_log::audit(synod::adapters::detail::client_identity const& who, bool is_allowed,
+bool event_log::audit(synod::runtime::client_identity const& who, bool is_allowed,
                       std::string const& action) {
   auto const now = std::chrono::duration_cast<std::chrono::milliseconds>(
       std::chrono::system_clock::now().time_since_epoch());

@@ -35,7 +35,7 @@ class event_log {
   /// As `info`, whatever the least level is. False if the line is dropped.
   bool audit(std::string_view text) { return write_always(log_level::info, text); }
   /// Returns whether the action may proceed: it is allowed, and its line is written.
-  bool audit(synod::adapters::detail::client_identity const& who, bool is_allowed,
+  bool audit(synod::runtime::client_identity const& who, bool is_allowed,
              std::string const& action);
 
   /// At most once in ten seconds.

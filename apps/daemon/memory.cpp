@@ -32,7 +32,7 @@ std::uint64_t cgroup_memory_limit(std::filesystem::path const& root) {
 }
 
 void prepare_memory(node_options const& options, event_log& out) {
-  using plan = synod::adapters::detail::memory_plan;
+  using plan = synod::runtime::memory_plan;
 #if defined(__GLIBC__)
   // A snapshot is loaded in another thread, which must reuse the memory of the earlier states.
   if (options.memory_mib != 0) ::mallopt(M_ARENA_MAX, 1);

@@ -13,8 +13,8 @@
 
 namespace synod_daemon {
 
-using synod::adapters::detail::memory_plan;
-using synod::adapters::detail::memory_share;
+using synod::runtime::memory_plan;
+using synod::runtime::memory_share;
 
 /// Keeps CLI11, which is slow to compile, in one unit. The variables outlive `parse`.
 class node_flags {

@@ -102,8 +102,8 @@ node_process::node_process(node_options const& options, event_log& out)
 
 void node_process::require_trust(char const* flag, synod::adapters::peer_address const& at,
                                  std::string const& authentication) {
-  if (options_.trusts_network || synod::adapters::detail::is_loopback(loop_, at)) return;
-  std::string const why = synod::adapters::detail::open_listener_text(at, authentication);
+  if (options_.trusts_network || synod::runtime::is_loopback(loop_, at)) return;
+  std::string const why = synod::runtime::open_listener_text(at, authentication);
   throw failure{exit_command_line, text_of(flag, ": ", with_flag_names(why, options_))};
 }
 
@@ -126,8 +126,8 @@ synod::service_tuning node_process::tuning() {
           .answer_timeout = synod::milliseconds(options_.request_timeout_ms),
           .keep_entries = options_.keep_entries,
           .reports =
-              [this](synod::adapters::report_level level, std::string_view what) {
-                level == synod::adapters::report_level::info
+              [this](synod::runtime::report_level level, std::string_view what) {
+                level == synod::runtime::report_level::info
                     ? out_.info(what)
                     : out_.warn(with_flag_names(what, options_));
               },
@@ -156,7 +156,7 @@ void node_process::run(std::string const& clients_at, std::function<void()> cons
                     " clients and ", descriptors_, " open files"));
   // With --memory-mib, the service does this.
   auto const trimmer =
-      options_.memory_mib == 0 ? synod::adapters::detail::keep_heap_trimmed(loop_) : nullptr;
+      options_.memory_mib == 0 ? synod::runtime::keep_heap_trimmed(loop_) : nullptr;
   loop_.run();
   if (failed_) throw *failed_;
   out_.info("stopped");

@@ -66,7 +66,7 @@ class node_process {
   boost::asio::io_context loop_{1};
   boost::asio::signal_set stop_signals_;
   boost::asio::signal_set reload_signal_;
-  synod::adapters::detail::access_requirement requirement_;
+  synod::runtime::access_requirement requirement_;
   std::function<void()> close_clients_;
   std::function<void()> reload_;
   std::function<log_figures()> figures_;

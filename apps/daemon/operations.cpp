@@ -9,12 +9,12 @@ namespace synod_daemon {
 
 namespace {
 
-using synod::adapters::node_list;
+using synod::runtime::node_list;
 
 // The leader would not make such a change either, but only its log would tell.
 std::string check_quorum(cluster_view const& now, node_list const& next) {
   auto const voters = std::ranges::count(next, false, &synod::adapters::peer_location::learner);
-  node_list const away = synod::adapters::detail::missing_for_quorum(now.nodes, next, now.reaches);
+  node_list const away = synod::runtime::missing_for_quorum(now.nodes, next, now.reaches);
   if (voters != 0 && away.empty()) return {};
   return text_of("there would be no quorum: of the ", voters,
                  " remaining voters, this node cannot reach node ", list_of(away));
@@ -49,13 +49,14 @@ node_change plan_nodes(cluster_view const& now, std::string_view list) {
                     ", the cluster ", now.nodes.size(), ": remove at most half of them at a time")};
   }
   node_change change{check_quorum(now, next)};
-  with_nodes_command(next, [&](auto const& command) { change.entry = entry_of(command); });
+  synod::runtime::with_nodes_command(
+      next, [&](auto const& command) { change.entry = entry_of(command); });
   return change;
 }
 
 node_change plan_removal(cluster_view const& now, synod::node_id which) {
   node_list next = now.nodes;
-  if (auto const wrong = amend(next, std::nullopt, which)) return {*wrong};
+  if (auto const wrong = synod::runtime::amend(next, std::nullopt, which)) return {*wrong};
   std::string const list = text_of_peers(next);
   return {check_quorum(now, next), entry_of(synod::machine::session_amend_nodes{
                                        std::as_bytes(std::span{list}), now.logged_list})};

@@ -14,13 +14,13 @@
 namespace synod_daemon {
 
 struct cluster_view {
-  synod::adapters::node_list nodes;
+  synod::runtime::node_list nodes;
   std::span<std::byte const> logged_list;
   std::function<bool(synod::node_id)> reaches;
 };
 /// The list in `logged`, or else `configured`.
-synod::adapters::node_list nodes_in(std::span<std::byte const> logged,
-                                    synod::adapters::node_list const& configured);
+synod::runtime::node_list nodes_in(std::span<std::byte const> logged,
+                                   synod::runtime::node_list const& configured);
 /// Of a `service_node`; valid until its next turn. It may be stale, unless a `read_barrier_query`
 /// has just succeeded.
 cluster_view view_of(auto const& node, std::uint64_t self) {
@@ -35,7 +35,7 @@ struct node_change {
   std::vector<std::byte> entry{};  ///< for `delivery::entry_at_most_once`, if there is no error
 };
 /// Returns what is wrong with the list, if anything.
-std::string read_nodes(std::string_view list, synod::adapters::node_list& into);
+std::string read_nodes(std::string_view list, synod::runtime::node_list& into);
 node_change plan_nodes(cluster_view const& now, std::string_view list);
 node_change plan_removal(cluster_view const& now, synod::node_id which);
 

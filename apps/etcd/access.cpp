@@ -11,7 +11,7 @@ rpc_status request_rules::check_origin(client_info const& from, request_head con
   if (head.origin && *head.origin != (from.uses_tls ? "https://" : "http://") + head.host)
     return {status_code::permission_denied, "synod-etcd: a web page of another origin is rejected"};
   auto const is_named = [&](std::string const& name) {
-    return name == "*" || synod::adapters::detail::names_this_host(head.host, name);
+    return name == "*" || synod::runtime::names_this_host(head.host, name);
   };
   if (from.uses_tls || is_named("") || std::ranges::any_of(hosts, is_named)) return {};
   return {status_code::permission_denied, "synod-etcd: unknown Host; add it to --host-whitelist"};

@@ -14,14 +14,14 @@
 namespace synod_etcd {
 
 struct client_info {
-  synod::adapters::detail::client_identity identity;
+  synod::runtime::client_identity identity;
   bool uses_tls = false;
 };
 
 struct request_rules {
-  synod::adapters::detail::access_requirement const* requirement = nullptr;
+  synod::runtime::access_requirement const* requirement = nullptr;
   /// As `client_access::authorize`. Empty: nothing is reserved.
-  std::function<std::string(synod::adapters::detail::client_identity const&, std::string const&)>
+  std::function<std::string(synod::runtime::client_identity const&, std::string const&)>
       authorize_action{};
   std::vector<std::string> hosts{};  ///< this node's names; "*": any
 

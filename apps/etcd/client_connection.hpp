@@ -90,7 +90,7 @@ class client_connection : public std::enable_shared_from_this<client_connection>
   std::size_t read_size_ = 0;
   std::size_t counted_ = 0;
   transport_time phase_start_;  // of the handshake, or of closing
-  synod::adapters::detail::handshake_turn handshake_;
+  synod::runtime::handshake_turn handshake_;
   bool is_scheduled_ = false;
   bool is_reading_ = false;
   bool is_blocked_ = false;

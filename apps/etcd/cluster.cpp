@@ -55,7 +55,7 @@ void remove_member(local_member& self, pb::MemberRemoveRequest const& request,
                    rpc_ptr const& call) {
   when_caught_up(self, call, [&self, call, id = synod::node_id{request.id()}] {
     auto const now = synod_daemon::view_of(self.node(), self.id());
-    if (find_node(now.nodes, id) == nullptr) return call->finish(member_not_found);
+    if (synod::runtime::find_node(now.nodes, id) == nullptr) return call->finish(member_not_found);
     change_members(self, plan_removal(now, id), call);
   });
 }
@@ -77,9 +77,8 @@ void add_cluster(routes& to, local_member& self) {
   to.reserve_last<pb::MemberRemoveRequest>(
       [](auto const& request) { return " node=" + std::to_string(request.id()); });
   to.add_unary<pb::SetNodesRequest>("/synod.Admin/SetNodes", {"/synod/nodes"}, bound(set_members));
-  to.reserve_last<pb::SetNodesRequest>([](auto const& request) {
-    return synod::adapters::detail::audit_field("nodes", request.peers());
-  });
+  to.reserve_last<pb::SetNodesRequest>(
+      [](auto const& request) { return synod::runtime::audit_field("nodes", request.peers()); });
 }
 
 }  // namespace synod_etcd

@@ -46,7 +46,7 @@ void job_queue::start_next() {
     bridge_.post([this] { on_done(); });
   };
   try {
-    synod::adapters::detail::blocked_signals const inherited;
+    synod::runtime::blocked_signals const inherited;
     thread_ = std::thread{work};
   } catch (std::system_error const&) {
     work();  // no thread is available

@@ -50,7 +50,7 @@ class job_queue {
   void start_next();
   void on_done();
 
-  synod::adapters::detail::loop_bridge bridge_;
+  synod::runtime::loop_bridge bridge_;
   std::deque<entry> jobs_;  // by round; the first one is running
   std::thread thread_;
   clock::time_point started_;

@@ -138,7 +138,7 @@ class listener::state final : public connection_owner, public std::enable_shared
     error_code failed;
     for (int i = 0; i < accepts_per_turn && !failed; ++i) {
       tcp::socket socket{loop_};
-      failed = synod::adapters::detail::accept_socket(acceptors_[index], socket);
+      failed = synod::runtime::accept_socket(acceptors_[index], socket);
       if (!failed) admit(std::move(socket), index < options_.first_plain_acceptor);
     }
     if (!failed || failed == boost::asio::error::would_block) return await_clients(index);
@@ -158,7 +158,7 @@ class listener::state final : public connection_owner, public std::enable_shared
                                   " rejected: " + std::to_string(connections_.size()) +
                                   " are connected (--max-clients)");
     }
-    synod::adapters::detail::enable_keep_alive(socket);
+    synod::runtime::enable_keep_alive(socket);
     auto const admitted = std::make_shared<client_connection>(
         *this, context_, std::move(socket), name.str(), uses_tls ? begin_tls() : nullptr);
     connections_.insert(admitted);

@@ -12,7 +12,7 @@ using synod::call_status;
 
 // `synod::service<machine>`, but with tuning.
 class local_member::running_service final
-    : public synod::basic_service<synod::detail::any_typed_machine>,
+    : public synod::basic_service<synod::runtime::any_typed_machine>,
       public synod::replicated<machine> {
  public:
   running_service(synod_daemon::node_process& process, synod::service_tuning const& tuning)
@@ -20,7 +20,7 @@ class local_member::running_service final
             process.loop(),
             starts<machine, synod::raft::core<synod::raft_on_any_log>>(
                 process.service_options(), tuning,
-                synod::detail::any_typed_machine{synod::typed_machine<machine>{initial_state()}})),
+                synod::runtime::any_typed_machine{synod::typed_machine<machine>{initial_state()}})),
         replicated(host()) {}
 };
 
@@ -156,7 +156,7 @@ void local_member::track_leader() {
 
 void local_member::track_peers() {
   std::erase_if(missed_contacts_, [this](auto const& each) {
-    return find_node(node().nodes(), {each.first}) == nullptr;
+    return synod::runtime::find_node(node().nodes(), {each.first}) == nullptr;
   });
   for (auto const& each : node().nodes()) {
     if (each.node.value != id())
@@ -190,13 +190,14 @@ void local_member::publish() {
   if (is_published() || std::exchange(is_publishing_, true)) return;
   publish_member command{id(), client_url_};
   for (auto const& each : state().client_urls) {
-    if (find_node(node().nodes(), {each.first}) == nullptr) command.former.push_back(each.first);
+    if (synod::runtime::find_node(node().nodes(), {each.first}) == nullptr)
+      command.former.push_back(each.first);
   }
   calls().submit(command, [this](synod::reply<void> const&) { is_publishing_ = false; });
 }
 
 void local_member::catch_up(completion then) {
-  send(synod::delivery::question, synod::adapters::detail::read_barrier_query(), std::move(then));
+  send(synod::delivery::question, synod::runtime::read_barrier_query(), std::move(then));
 }
 
 void local_member::change_nodes(std::span<std::byte const> entry, completion then) {
@@ -234,8 +235,7 @@ void local_member::hand_over(std::uint64_t to) {
 }
 
 void local_member::after(clock::duration delay, std::function<void()> then) {
-  if (delay <= clock::duration{})
-    return synod::adapters::detail::post_to(process_.loop(), std::move(then));
+  if (delay <= clock::duration{}) return synod::runtime::post_to(process_.loop(), std::move(then));
   node().timers()->start_timer(synod::from_chrono(clock::now() + delay),
                                [run = std::move(then)](bool is_due) {
                                  if (is_due) run();

@@ -19,7 +19,7 @@ namespace synod_etcd {
 
 class local_member final : public member, private synod::adapters::loop_caller {
  public:
-  using service_node = synod::adapters::service_node<synod::detail::any_typed_machine>;
+  using service_node = synod::adapters::service_node<synod::runtime::any_typed_machine>;
 
   /// Throws as the constructor of a service does. The process ends when the service does.
   local_member(synod_daemon::node_process& process, etcd_options const& options,

@@ -206,9 +206,8 @@ void add_maintenance(routes& to, local_member& self) {
   to.reserve_last<pb::MoveLeaderRequest>(
       [](auto const& request) { return " node=" + std::to_string(request.targetid()); });
   to.add_unary<pb::BackupRequest>("/synod.Admin/Backup", {"/synod/backup"}, bound(take_backup));
-  to.reserve_last<pb::BackupRequest>([](auto const& request) {
-    return synod::adapters::detail::audit_field("name", request.name());
-  });
+  to.reserve_last<pb::BackupRequest>(
+      [](auto const& request) { return synod::runtime::audit_field("name", request.name()); });
 }
 
 }  // namespace synod_etcd

@@ -17,7 +17,7 @@ namespace synod_etcd {
 class write_window {
  public:
   struct slot {
-    synod::detail::send_window::attempt attempt;
+    synod::runtime::send_window::attempt attempt;
     std::uint64_t executing = 0;  ///< including this one
   };
 
@@ -61,7 +61,7 @@ class write_window {
   static constexpr synod::duration stall_time = synod::seconds(1);
 
   synod::detail::byte_window limit_{16, synod::milliseconds(50)};  // in calls
-  synod::detail::send_window rate_;
+  synod::runtime::send_window rate_;
   std::vector<slot> ended_;
   std::uint64_t executing_ = 0;
   synod::instant progress_at_;

@@ -17,7 +17,7 @@
 namespace synod_proxy {
 
 namespace asio = boost::asio;
-namespace os = synod::adapters::detail;
+namespace os = synod::runtime;
 using asio::ip::tcp;
 using boost::system::error_code;
 using os::is_local_shortage;

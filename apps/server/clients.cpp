@@ -18,8 +18,8 @@ using error_code = boost::system::error_code;
 
 constexpr std::chrono::milliseconds sweep_every{200};
 // As Redis with `tcp-keepalive 300`.
-constexpr synod::adapters::detail::keep_alive_timing client_keep_alive{
-    std::chrono::seconds{300}, std::chrono::seconds{100}, 3};
+constexpr synod::runtime::keep_alive_timing client_keep_alive{std::chrono::seconds{300},
+                                                              std::chrono::seconds{100}, 3};
 constexpr std::size_t spare_requests = 1024;
 constexpr std::size_t spare_bytes = 1024;  // that a spare request keeps
 
@@ -61,7 +61,7 @@ void clients::accept(std::size_t index) {
     if (wrong == asio::error::operation_aborted || draining_) return;
     for (int left = 16; left != 0 && !wrong; --left) {
       asio::ip::tcp::socket socket{acceptors_[index].get_executor()};
-      wrong = synod::adapters::detail::accept_socket(acceptors_[index], socket);
+      wrong = synod::runtime::accept_socket(acceptors_[index], socket);
       if (!wrong) admit(std::move(socket));
     }
     if (!wrong || wrong == asio::error::would_block) return accept(index);
@@ -87,7 +87,7 @@ void clients::admit(asio::ip::tcp::socket socket) {
     socket.write_some(asio::buffer(text), wrong);
     return;
   }
-  synod::adapters::detail::enable_keep_alive(socket, client_keep_alive);
+  synod::runtime::enable_keep_alive(socket, client_keep_alive);
   std::uint32_t place = static_cast<std::uint32_t>(seats_.size());
   if (free_seats_.empty()) {
     seats_.emplace_back();
@@ -192,7 +192,7 @@ void clients::close_all() {
 }
 
 std::string clients::authorize(connection const& from, argument_list words) {
-  using synod::adapters::detail::audit_field;
+  using synod::runtime::audit_field;
   for (std::string_view const name : {"nodes", "remove", "transfer", "backup", "snapshot"}) {
     if (!same_word(words[1], name) || (name == "nodes" && words.size() == 2)) continue;
     std::vector<std::string> names{from.user};

@@ -234,7 +234,7 @@ void connection::fail(std::uint64_t number, synod::call_status status) {
     return finish(r, "UNKNOWN outcome: this read failed, and writes after it may be executed");
   }
   std::string const why = status == call_status::timed_out ? all_.behind()->unready() : "";
-  if (why.starts_with(synod::adapters::detail::bootstrap_wait_prefix))
+  if (why.starts_with(synod::runtime::bootstrap_wait_prefix))
     return finish(r, "TRYAGAIN not executed: " + why);
   finish(r, error_of(status, r.what));
 }

@@ -178,7 +178,7 @@ class connection : public std::enable_shared_from_this<connection> {
   clients& all_;
   boost::asio::ip::tcp::socket socket_;
   std::unique_ptr<synod::adapters::encrypted_stream> tls_;
-  synod::adapters::detail::handshake_turn handshake_;
+  synod::runtime::handshake_turn handshake_;
   std::uint64_t id_;
   std::uint64_t order_;
   std::uint64_t first_;  // number of the first slot

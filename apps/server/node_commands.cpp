@@ -31,7 +31,7 @@ std::string usage_error(argument_list words) {
   if (same_word(words[1], "transfer"))
     return names_node || words.size() == 2 ? "" : "SYNOD TRANSFER takes at most one node ID";
   if (words.size() > 3) return "wrong number of arguments: SYNOD NODES id=host:port,…";
-  synod::adapters::node_list unused;
+  synod::runtime::node_list unused;
   return words.size() == 3 ? synod_daemon::read_nodes(words[2], unused) : "";
 }
 
@@ -60,7 +60,7 @@ bool translate_node_command(argument_list words, translation& into) {
     into.error = "ERR " + wrong;
     return true;
   }
-  auto const barrier = synod::adapters::detail::read_barrier_query();
+  auto const barrier = synod::runtime::read_barrier_query();
   into.command.assign(barrier.begin(), barrier.end());
   into.words.assign(words.begin(), words.end());
   into.how = synod::delivery::question;

@@ -58,7 +58,7 @@ bool backup_commands::run() const {
 void backup_commands::verify() const {
   synod::backup_info const info =
       synod::adapters::detail::read_backup(file_, [](synod::log_batch const&, synod::payload) {});
-  if (info.protocol != synod::detail::sharding::sharded_backup_protocol) {
+  if (info.protocol != synod::runtime::sharding::sharded_backup_protocol) {
     if (!synod::keeps_term_and_vote(info.protocol))
       throw tool::bad_input{file_ + ": unsupported consensus protocol"};
     std::cout << "intact: cluster ID " << info.cluster_id << ", " << info.protocol << ", index "
@@ -73,7 +73,7 @@ void backup_commands::verify() const {
 }
 
 void backup_commands::restore() const {
-  synod::adapters::node_list nodes;
+  synod::runtime::node_list nodes;
   std::string const node = is_etcd_ ? without_etcd_name(node_) : node_;
   if (auto const problem = parse_peers(node, nodes)) throw tool::bad_input{"NODE: " + *problem};
   if (directory_.empty()) throw tool::bad_input{"DIRECTORY: the path is empty"};

@@ -184,8 +184,8 @@ void leave_alone(wishes const& wanted) {
   any_log log = tool::open_plain_log(wanted.directory, owner);
   if (std::string const protocol = log.note(protocol_note).value_or("raft");
       keeps_term_and_vote(protocol) && !wanted.is_offline) {
-    if (auto const wrong = adapters::detail::check_that_none_runs(owner.cluster, protocol,
-                                                                  detail::known_nodes(log)))
+    if (auto const wrong =
+            runtime::check_that_none_runs(owner.cluster, protocol, detail::known_nodes(log)))
       throw bad_input{wanted.directory + ": " + wrong->what()};
   }
   if (error const wrong =

@@ -18,7 +18,7 @@
 namespace synod_log {
 namespace {
 
-using namespace synod::detail::sharding;
+using namespace synod::runtime::sharding;
 
 std::string name_of(group_id group) {
   return group == metadata_group ? "metadata" : std::to_string(group);

@@ -24,7 +24,7 @@ class shard_logs {
   synod::log_index applied(std::uint32_t shard) const;
 
  private:
-  synod::detail::sharding::log_replay stored_;
+  synod::runtime::sharding::log_replay stored_;
 };
 
 /// Throws `tool::bad_input`. `logs` were read from the directory.

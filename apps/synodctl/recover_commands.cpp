@@ -18,10 +18,10 @@ namespace synodctl {
 
 namespace {
 
-namespace plain = synod::adapters::detail;
-namespace sharding = synod::detail::sharding;
-using synod::adapters::detail::read_recovery_file;
-using synod::adapters::detail::write_recovery_file;
+namespace plain = synod::runtime;
+namespace sharding = synod::runtime::sharding;
+using synod::runtime::read_recovery_file;
+using synod::runtime::write_recovery_file;
 
 struct recover_arguments {
   std::string directory;
@@ -39,7 +39,7 @@ constexpr char const* lock_wait =
 
 template <class Record>
 bool holds(std::string const& path) {
-  return synod::detail::has_format_of<Record>(plain::recovery_file_bytes(path));
+  return synod::runtime::has_format_of<Record>(plain::recovery_file_bytes(path));
 }
 bool is_sharded(recover_arguments const& given) {
   return tool::is_sharded(tool::owner_of(tool::log_directory(given.directory)));

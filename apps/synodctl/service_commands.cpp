@@ -146,7 +146,7 @@ std::string obstacle_of(synod::service_status const& now) {
 /// After a change. An election may leave the status stale for a moment.
 synod::service_status confirmed_status(session const& in, synod::admin& cluster) {
   std::optional<synod::service_status> found;
-  synod::adapters::detail::poll(in.timeout(), call_status::timed_out, [&] {
+  synod::runtime::poll(in.timeout(), call_status::timed_out, [&] {
     auto const now = cluster.status();
     if (now && !now->is_stale) found = *now;
     return now && now->is_stale ? std::nullopt : std::optional{now.status()};
@@ -218,7 +218,7 @@ void change_members(session const& in, service_arguments const& given) {
 
 void edit_members(session const& in, service_arguments const& given) {
   std::string const entries = joined(given.edits, ",", std::identity{});
-  std::vector<synod::adapters::detail::node_edit> edits;
+  std::vector<synod::runtime::node_edit> edits;
   if (auto const wrong = parse_node_edits(entries, edits)) throw failure{*wrong, 2};
   synod::admin cluster{in.client_options()};
   check_change(

@@ -29,7 +29,7 @@ void note_bootstrap_wait(synod::client_options options) {
   options.call_timeout = synod::milliseconds(500);
   options.events = {};
   auto const now = synod::admin{options}.status();
-  if (now && now->problem.starts_with(synod::adapters::detail::bootstrap_wait_prefix))
+  if (now && now->problem.starts_with(synod::runtime::bootstrap_wait_prefix))
     session::note(now->problem);
 }
 

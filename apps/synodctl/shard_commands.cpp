@@ -17,7 +17,7 @@ namespace synodctl {
 
 namespace {
 
-namespace sharding = synod::detail::sharding;
+namespace sharding = synod::runtime::sharding;
 using synod::call_status;
 using synod::adapters::detail::sharded_admin;
 

@@ -64,7 +64,7 @@ inline synod::log_identity owner_of(std::string const& path) {
 }
 
 inline bool is_sharded(synod::log_identity const& owner) {
-  return owner.cluster.ends_with(synod::detail::sharding::sharded_suffix);
+  return owner.cluster.ends_with(synod::runtime::sharding::sharded_suffix);
 }
 
 /// Locks the directory of a plain service. Throws `bad_input`.
@@ -79,11 +79,11 @@ inline synod::any_log open_plain_log(std::string const& path, synod::log_identit
 /// Locks the directory. Throws `bad_input`.
 struct sharded_directory {
   synod::log_identity owner;  ///< with the name of the cluster as in its options
-  std::unique_ptr<synod::detail::sharding::group_storage> storage;
+  std::unique_ptr<synod::runtime::sharding::group_storage> storage;
 
   explicit sharded_directory(std::string const& path) : owner(owner_of(log_directory(path))) {
     if (!is_sharded(owner)) throw bad_input{path + ": of another cluster, which is not sharded"};
-    std::string_view const suffix = synod::detail::sharding::sharded_suffix;
+    std::string_view const suffix = synod::runtime::sharding::sharded_suffix;
     owner.cluster.resize(owner.cluster.size() - suffix.size());
     std::string why;
     auto opened = synod::adapters::open_shared_log(

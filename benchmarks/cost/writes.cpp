@@ -143,7 +143,7 @@ void run_sharded(boost::asio::io_context& loop, workload const& load) {
   std::vector<std::string> key_of(load.groups);
   for (std::uint32_t number = 0, found = 0; found < load.groups; ++number) {
     std::string& key =
-        key_of[synod::detail::sharding::shard_of(std::to_string(number), load.groups)];
+        key_of[synod::runtime::sharding::shard_of(std::to_string(number), load.groups)];
     if (key.empty()) key = std::to_string(number), ++found;
   }
   std::vector<std::vector<std::string>> keys(nodes.size());

@@ -63,7 +63,7 @@ class sharded_node {
     for (auto const& of_shard : keys_) {
       while (of_shard.size() < callers) {
         std::string const key = std::to_string(id_) + "/" + std::to_string(next_key_++);
-        auto& home = keys_[synod::detail::sharding::shard_of(key, shards)];
+        auto& home = keys_[synod::runtime::sharding::shard_of(key, shards)];
         if (home.size() < callers) home.push_back(key);
       }
     }

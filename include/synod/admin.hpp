@@ -121,7 +121,7 @@ class admin {
 
   client_options options_;
   cancellation is_sharded_;
-  std::unique_ptr<adapters::detail::admin_backend> backend_;
+  std::unique_ptr<runtime::admin_backend> backend_;
   bool is_known_ = false;
 };
 

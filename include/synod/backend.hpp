@@ -23,7 +23,7 @@ namespace synod::inline SYNOD_ABI::backends {
 /// The clock and timers of a client: `now`, `start_timer` and `cancel_timer`.
 using scheduler = synod::detail::scheduler;
 /// A thread with a `scheduler` and an Asio loop: `clock`, `post`, `context` and `stop`.
-using event_loop = adapters::detail::client_loop;
+using event_loop = runtime::client_loop;
 /// Must be called exactly once, in the client's thread unless the client has stopped.
 template <class T>
 using completion = synod::detail::completion<T>;

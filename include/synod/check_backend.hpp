@@ -72,17 +72,19 @@ inline backend_report check_backend(test_server const& server, check_options con
   namespace suite = adapters::detail::conformance;
   backend_report report;
   std::vector<std::string> unknown = options.only;
-  for (suite::named_check const& each : suite::all_checks()) {
+  for (adapters::detail::conformance::named_check const& each :
+       adapters::detail::conformance::all_checks()) {
     std::string const name = each.name;
     if (std::erase(unknown, name) == 0 && !options.only.empty()) continue;
-    std::optional<suite::harness> running;
+    std::optional<adapters::detail::conformance::harness> running;
     try {
-      suite::harness const& at = running.emplace(server, options);
-      suite::skip_unless(suite::supports(at.mine, each.needs),
-                         "the connection has no such backend");
+      adapters::detail::conformance::harness const& at = running.emplace(server, options);
+      adapters::detail::conformance::skip_unless(
+          adapters::detail::conformance::supports(at.mine, each.needs),
+          "the connection has no such backend");
       each.run(at);
       report.passed.push_back(name);
-    } catch (suite::check_skipped const& reason) {
+    } catch (adapters::detail::conformance::check_skipped const& reason) {
       report.skipped.push_back(name + ": " + reason.what());
     } catch (std::exception const& failure) {
       report.failed.push_back(name + ": " + failure.what() +

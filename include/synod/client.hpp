@@ -39,12 +39,14 @@ class client_host;
 template <class Host>
 std::shared_ptr<call_host> start_client(boost::asio::io_context& loop,
                                         std::span<synod::detail::call_type const> types,
-                                        client_calls const& told, client_options const& options,
+                                        runtime::client_calls const& told,
+                                        client_options const& options,
                                         synod::detail::program_types described);
 template <class Host>
 std::shared_ptr<call_host> start_client(boost::asio::io_context& loop,
                                         std::span<synod::detail::call_type const> types,
-                                        client_calls const& told, client_options const& options) {
+                                        runtime::client_calls const& told,
+                                        client_options const& options) {
   return adapters::start_client<Host>(loop, types, told, options, {});
 }
 
@@ -81,7 +83,7 @@ class client : private adapters::running_host, public replicated<Machine> {
  private:
   static auto make(client_options const& options) {
     return [&options](boost::asio::io_context& loop) {
-      adapters::client_calls told;
+      runtime::client_calls told;
       detail::program_types described;
       if constexpr (!std::same_as<Machine, byte_machine>) {
         told = detail::call_layouts<Machine>();

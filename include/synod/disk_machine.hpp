@@ -16,12 +16,12 @@ namespace synod::inline SYNOD_ABI {
 
 /// Encodes the calls of a machine on disk. Only a node can execute them.
 template <detail::is_disk_machine Machine>
-class typed_machine<Machine> : public typed_machine<detail::disk_calls<Machine>> {
+class typed_machine<Machine> : public typed_machine<runtime::disk_calls<Machine>> {
  public:
-  static detail::any_typed_machine erase(Machine&& machine) {
+  static runtime::any_typed_machine erase(Machine&& machine) {
     auto const opened = std::make_shared<std::unique_ptr<disk_machine>>(
         std::make_unique<Machine>(std::move(machine)));
-    return detail::erase_on_disk<Machine>({[opened] { return std::move(*opened); }});
+    return runtime::erase_on_disk<Machine>({[opened] { return std::move(*opened); }});
   }
 };
 
@@ -47,10 +47,10 @@ class [[nodiscard]] database_opener {
                 adopts} {}
 
   /// For the service.
-  detail::any_typed_machine erase() const { return detail::erase_on_disk<Machine>(source_); }
+  runtime::any_typed_machine erase() const { return runtime::erase_on_disk<Machine>(source_); }
 
  private:
-  detail::database_source source_;
+  runtime::database_source source_;
 };
 
 /// Keeps copies of the arguments of the machine's constructor.

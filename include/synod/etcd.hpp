@@ -46,7 +46,7 @@ class etcd_client {
 
   /// Connects on first use. Throws `service_error` for an invalid option.
   explicit etcd_client(etcd_options options) {
-    adapters::detail::blocked_signals const inherited;
+    runtime::blocked_signals const inherited;
     std::size_t const max_calls = options.max_calls;
     connection_ = std::make_shared<adapters::detail::etcd::connection>(std::move(options));
     store_ = std::make_shared<adapters::detail::etcd::remote_store>(connection_);
@@ -58,7 +58,7 @@ class etcd_client {
     locks_ = std::make_shared<coordination::detail::store_locks>(store_, leases_, claims);
     counters_ = std::make_shared<coordination::detail::store_counters>(store_, max_calls);
     registry_ = std::make_shared<coordination::detail::store_registry>(store_, leases_, claims);
-    adapters::detail::watch_forks();
+    runtime::watch_forks();
     connection_->loop().bind_to_process();
     thread_ = std::thread([shared = connection_] { shared->run(); });
   }

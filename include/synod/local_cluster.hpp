@@ -51,7 +51,7 @@ class local_cluster : public replicated<Machine> {
   /// 1 to 7 nodes. Virtual time begins at 0.
   explicit local_cluster(std::size_t nodes = 3, Machine initial = {},
                          std::source_location by = std::source_location::current())
-      : local_cluster(std::make_unique<detail::local_nodes>(
+      : local_cluster(std::make_unique<runtime::local_nodes>(
             nodes, detail::call_table<Machine>(), detail::erase_type<Machine>(std::move(initial)),
             by)) {}
   ~local_cluster() { nodes_->stop_client(); }
@@ -121,12 +121,12 @@ class local_cluster : public replicated<Machine> {
   any_duration call_timeout = seconds(10);
 
  private:
-  explicit local_cluster(std::unique_ptr<detail::local_nodes> nodes)
+  explicit local_cluster(std::unique_ptr<runtime::local_nodes> nodes)
       : replicated<Machine>(nodes->target()), nodes_(std::move(nodes)) {
     nodes_->use_timeout(call_timeout);
   }
 
-  std::unique_ptr<detail::local_nodes> nodes_;
+  std::unique_ptr<runtime::local_nodes> nodes_;
 };
 
 }  // namespace synod::inline SYNOD_ABI

@@ -54,7 +54,7 @@ struct sharded_cluster_options {
   bool checks_keys = true;
 };
 
-namespace detail::sharding {
+namespace runtime::sharding {
 
 template <class Machine>
 shard_hosts_setup hosts_setup(sharded_cluster_options const& chosen, Machine initial) {
@@ -85,7 +85,7 @@ class cluster_parts {
   shard_hosts hosts_;
 };
 
-}  // namespace detail::sharding
+}  // namespace runtime::sharding
 
 /// Runs the nodes of `sharded_service` on a simulated network and simulated disks, and is a client
 /// of them. For one thread. Time passes only while an operation blocks, or in `pass`. Callbacks run
@@ -97,15 +97,15 @@ class cluster_parts {
 ///     bank.replace_node(2, bank.start_joining(4)).value();
 ///     bank.wait_until_balanced().value();
 template <class Machine>
-class sharded_cluster : private detail::sharding::cluster_parts, public sharded<Machine> {
-  static_assert(sizeof(detail::sharding::sharded_report<Machine>) != 0);
+class sharded_cluster : private runtime::sharding::cluster_parts, public sharded<Machine> {
+  static_assert(sizeof(runtime::sharding::sharded_report<Machine>) != 0);
 
   using caller = std::source_location;
 
  public:
   /// Every shard starts as a copy of `initial`. Throws `service_error` if an option is invalid.
   explicit sharded_cluster(sharded_cluster_options const& options = {}, Machine initial = {})
-      : cluster_parts(options, std::move(initial)),
+      : runtime::sharding::cluster_parts(options, std::move(initial)),
         sharded<Machine>(hosts_.start_client().calls(), keys_.get()) {
     world_.pass(milliseconds(200));  // the nodes meet and bootstrap
   }
@@ -192,16 +192,16 @@ class sharded_cluster : private detail::sharding::cluster_parts, public sharded<
     auto const& groups = hosts_.at(running(id, by)).groups();
     SYNOD_EXPECTS_OF(by, groups.replica_of(valid(shard, by)) != node_id{},
                      "sharded_cluster: this node has no replica of that shard");
-    return static_cast<detail::sharding::shard_state const&>(groups.state(shard))
+    return static_cast<runtime::sharding::shard_state const&>(groups.state(shard))
         .template value<Machine>();
   }
   Machine const& state(std::uint64_t, std::uint32_t) const&& = delete;  // name the cluster first
 
  private:
   struct further_client : sharded<Machine> {
-    further_client(detail::sharding::shard_process& in, detail::sharding::call_observer* observer)
+    further_client(runtime::sharding::shard_process& in, runtime::sharding::call_observer* observer)
         : sharded<Machine>(in.calls(), observer), process(in) {}
-    detail::sharding::shard_process& process;
+    runtime::sharding::shard_process& process;
   };
 
   bool exists(std::uint64_t id) const {

@@ -33,26 +33,30 @@ namespace synod::inline SYNOD_ABI {
 ///     synod::sharded_service<accounts> bank{{.id = 1, .peers = "1=a:7379,2=…", .data = "bank"}};
 ///     auto const balance = bank.call(deposit{"ann", 100});
 template <class Machine>
-class sharded_service : private adapters::detail::host_runner, public sharded<Machine> {
-  static_assert(sizeof(detail::sharding::sharded_report<Machine>) != 0);
+class sharded_service : private runtime::host_runner, public sharded<Machine> {
+  static_assert(sizeof(runtime::sharding::sharded_report<Machine>) != 0);
 
  public:
   /// Runs in its own thread. Each shard of a new service starts as a copy of its first leader's
   /// `initial`, so pass the same on all nodes. Throws `service_error`.
   explicit sharded_service(sharded_options const& options, Machine initial = {})
-      : host_runner(starter(options, initial)), sharded<Machine>(node_in(host()).router()) {}
+      : runtime::host_runner(starter(options, initial)),
+        sharded<Machine>(node_in(host()).router()) {}
 
   /// Runs in `loop`, which has one thread. Construct, stop and destroy the service in that thread,
   /// or while the loop is not running.
   sharded_service(boost::asio::io_context& loop, sharded_options const& options,
                   Machine initial = {})
-      : host_runner(loop, starter(options, initial)), sharded<Machine>(node_in(host()).router()) {}
+      : runtime::host_runner(loop, starter(options, initial)),
+        sharded<Machine>(node_in(host()).router()) {}
 
   ~sharded_service() { stop(); }
 
   /// Ends the calls in flight, syncs the log and releases the directory. Later calls end as
   /// `not_running`.
-  void stop(std::source_location by = std::source_location::current()) { host_runner::stop(by); }
+  void stop(std::source_location by = std::source_location::current()) {
+    runtime::host_runner::stop(by);
+  }
 
   /// Why the node has stopped by itself; empty if it has not.
   std::string failure() const { return host().failure(); }
@@ -64,15 +68,15 @@ class sharded_service : private adapters::detail::host_runner, public sharded<Ma
   std::string metrics_text() const { return node_in(host()).metrics_text(); }
 
  private:
-  static adapters::detail::sharded_node_base& node_in(adapters::detail::loop_host& running) {
-    return static_cast<adapters::detail::sharded_node_base&>(running);
+  static runtime::sharded_node_base& node_in(runtime::loop_host& running) {
+    return static_cast<runtime::sharded_node_base&>(running);
   }
 
   static auto starter(sharded_options const& options, Machine& initial) {
     return [&](boost::asio::io_context& loop) {
-      return adapters::detail::start_sharded_node<adapters::detail::sharded_node_host>(
-          loop, options, detail::sharding::program_of<Machine>(),
-          detail::sharding::shard_factory(std::move(initial), options.transactions));
+      return runtime::start_sharded_node<runtime::sharded_node_host>(
+          loop, options, runtime::sharding::program_of<Machine>(),
+          runtime::sharding::shard_factory(std::move(initial), options.transactions));
     };
   }
 };

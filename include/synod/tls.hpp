@@ -136,7 +136,7 @@ class tls_encryption final : public encryption {
         (has_expired ? "has expired" : "expires in " + std::to_string(days) + " days"));
   }
   void say(std::string const& event) const {
-    if (opening_.events) opening_.events(detail::single_line(event));
+    if (opening_.events) opening_.events(runtime::single_line(event));
   }
 
   certificate_files files_;

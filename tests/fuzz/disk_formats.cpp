@@ -13,7 +13,7 @@
 #include <vector>
 
 extern "C" int LLVMFuzzerTestOneInput(std::uint8_t const* data, std::size_t size) {
-  namespace disk = synod::detail;
+  namespace disk = synod::runtime;
   auto const bytes = std::as_bytes(std::span{data, size});
 
   // Sealed, so that the input gets past the checksum.
@@ -26,8 +26,8 @@ extern "C" int LLVMFuzzerTestOneInput(std::uint8_t const* data, std::size_t size
       if (checkpoint->encode() != frame) std::abort();
     }
   }
-  auto const note = disk::partial_snapshot::parse(disk::text_in(bytes)).text();
-  if (disk::partial_snapshot::parse(note).text() != note) std::abort();
+  auto const note = synod::detail::partial_snapshot::parse(disk::text_in(bytes)).text();
+  if (synod::detail::partial_snapshot::parse(note).text() != note) std::abort();
 
   if (auto const trailer = disk::disk_trailer::decode(bytes)) {
     if (!std::ranges::equal(trailer->encode(), bytes.last(disk::disk_trailer::size))) std::abort();

@@ -10,7 +10,7 @@
 #include "synod/runtime/shard/node/group_messages.hpp"
 
 extern "C" int LLVMFuzzerTestOneInput(std::uint8_t const* data, std::size_t size) {
-  using namespace synod::detail::sharding;
+  using namespace synod::runtime::sharding;
   auto const batch = std::as_bytes(std::span(data, size));
   std::vector<std::byte> again;
   synod::error const bad = read_messages(

@@ -15,7 +15,7 @@
 #include "synod/runtime/plain/member_table.hpp"
 
 extern "C" int LLVMFuzzerTestOneInput(std::uint8_t const* data, std::size_t size) {
-  namespace node = synod::adapters::detail;
+  namespace node = synod::runtime;
   auto const bytes = std::as_bytes(std::span{data, size});
   if (auto const claim = node::decode_claim(bytes)) {
     auto const again = node::encode_claim(*claim);

@@ -14,26 +14,26 @@
 namespace {
 
 using namespace synod::adapters;
-using detail::lane;
+using synod::runtime::lane;
 using bytes_view = std::span<std::byte const>;
 
 struct link_end {
   peer_options options = {.max_frame_bytes = 1024, .fragment_bytes = 7};
   byte_buffer out = {};
-  detail::link_lanes lanes{options, out};
+  synod::runtime::link_lanes lanes{options, out};
   std::vector<std::byte> delivered = {};
 
   bool receive(bytes_view record) {
     return !lanes.receive(
         record, [] { return synod::instant{}; },
-        [&](frame_kind, bytes_view body) {
+        [&](synod::runtime::frame_kind, bytes_view body) {
           delivered.insert(delivered.end(), body.begin(), body.end());
           return std::optional<synod::error>{};
         });
   }
   void send_to(link_end& other) {
     while (!out.empty()) {
-      auto const frame = scan_frame(out.bytes(), options.max_frame_bytes);
+      auto const frame = synod::runtime::scan_frame(out.bytes(), options.max_frame_bytes);
       if (!frame || frame->size == 0 || !other.receive(frame->body)) std::abort();
       out.drop_front(frame->size);
     }
@@ -62,7 +62,8 @@ extern "C" int LLVMFuzzerTestOneInput(std::uint8_t const* data, std::size_t size
   link_end receiver;
   std::vector<std::byte> sent;
   for_each_piece(input, [&](bytes_view body) {
-    append_frame(sender.lanes.queue(lane::entries), frame_kind::message, body);
+    synod::runtime::append_frame(sender.lanes.queue(lane::entries),
+                                 synod::runtime::frame_kind::message, body);
     sender.lanes.on_queued(lane::entries, {});
     sent.insert(sent.end(), body.begin(), body.end());
   });

@@ -11,7 +11,7 @@
 
 namespace {
 
-using namespace synod::detail::sharding;
+using namespace synod::runtime::sharding;
 
 void require_equal(byte_view a, byte_view b) {
   if (!std::equal(a.begin(), a.end(), b.begin(), b.end())) std::abort();
@@ -27,7 +27,7 @@ void check_notice(byte_view body) {
   witness.merge(sent->ledger);
   if (witness.merge(sent->ledger)) std::abort();
   witness.add_boot({2}, {.disk = 2, .boot = 1});
-  (void)synod::adapters::detail::admit(witness.evidence({2}, {1}), sent->ledger.evidence({1}, {2}));
+  (void)synod::runtime::admit(witness.evidence({2}, {1}), sent->ledger.evidence({1}, {2}));
 }
 
 void check_records(byte_view body) {
@@ -47,6 +47,6 @@ extern "C" int LLVMFuzzerTestOneInput(std::uint8_t const* data, std::size_t size
   check_records(body);
   auto const hello = read_mesh_hello(body);
   auto const rejection = hello ? check_hello(*hello, {}) : std::nullopt;
-  if (rejection && mesh_bytes(*rejection).size() >= synod::adapters::max_hello_bytes) std::abort();
+  if (rejection && mesh_bytes(*rejection).size() >= synod::runtime::max_hello_bytes) std::abort();
   return 0;
 }

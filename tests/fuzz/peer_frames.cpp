@@ -24,20 +24,20 @@ void check(bool condition) {
 }
 
 template <class... Values>
-void comes_back(std::span<std::byte const> frame, frame_kind kind, std::span<std::byte const> tail,
-                Values const&... values) {
+void comes_back(std::span<std::byte const> frame, synod::runtime::frame_kind kind,
+                std::span<std::byte const> tail, Values const&... values) {
   byte_buffer again;
-  append_frame(again, kind, tail, values...);
+  synod::runtime::append_frame(again, kind, tail, values...);
   check(std::equal(frame.begin(), frame.end(), again.bytes().begin(), again.bytes().end()));
 }
 
 std::span<std::byte const> body_of(byte_buffer const& frame) {
-  return scan_frame(frame.bytes(), frame.bytes().size()).value().body;
+  return synod::runtime::scan_frame(frame.bytes(), frame.bytes().size()).value().body;
 }
 
-void read(std::span<std::byte const> frame, scanned_frame const& found) {
+void read(std::span<std::byte const> frame, synod::runtime::scanned_frame const& found) {
   switch (found.kind) {
-    case frame_kind::hello:
+    case synod::runtime::frame_kind::hello:
       (void)read_hello(found.body);
       if (auto const hello = decode<peer_hello>(found.body)) {
         comes_back(frame, found.kind, {}, *hello);
@@ -47,17 +47,18 @@ void read(std::span<std::byte const> frame, scanned_frame const& found) {
         }
       }
       break;
-    case frame_kind::refusal:
+    case synod::runtime::frame_kind::refusal:
       if (auto const why = decode<peer_refusal>(found.body)) {
         comes_back(frame, found.kind, {}, *why);
         check(to_text(*why).size() < 400);
       }
       break;
-    case frame_kind::message:
-      if (auto const in = read_message<raft::message>(found.body)) {
+    case synod::runtime::frame_kind::message:
+      if (auto const in = synod::runtime::read_message<raft::message>(found.body)) {
         byte_buffer again;
-        append_frame(again, found.kind, in->entries.bytes, in->entries.entries, in->message);
-        auto const same = read_message<raft::message>(body_of(again)).value();
+        synod::runtime::append_frame(again, found.kind, in->entries.bytes, in->entries.entries,
+                                     in->message);
+        auto const same = synod::runtime::read_message<raft::message>(body_of(again)).value();
         check(same.message == in->message && same.entries.entries == in->entries.entries);
         std::size_t walked = 0;
         for (payload_reader entries(in->entries); !entries.done();) {
@@ -68,10 +69,10 @@ void read(std::span<std::byte const> frame, scanned_frame const& found) {
         check(in.error().place <= found.body.size());
       }
       break;
-    case frame_kind::forwarded:
+    case synod::runtime::frame_kind::forwarded:
       if (auto const in = read_forwarded(found.body)) {
         byte_buffer again;
-        append_frame(again, found.kind, in->bytes, in->what);
+        synod::runtime::append_frame(again, found.kind, in->bytes, in->what);
         auto const same = read_forwarded(body_of(again)).value();
         check(equal(same.what, in->what) && same.bytes.size() == in->bytes.size());
         if (auto const at = synod::detail::decode_commit(in->bytes)) {
@@ -79,8 +80,8 @@ void read(std::span<std::byte const> frame, scanned_frame const& found) {
         }
       }
       break;
-    case frame_kind::ready:
-    case frame_kind::alive: break;
+    case synod::runtime::frame_kind::ready:
+    case synod::runtime::frame_kind::alive: break;
   }
 }
 
@@ -90,7 +91,7 @@ extern "C" int LLVMFuzzerTestOneInput(std::uint8_t const* data, std::size_t size
   auto bytes = std::as_bytes(std::span(data, size));
   constexpr std::size_t limit = 2048;
   for (auto rest = bytes; !rest.empty();) {
-    auto const found = scan_frame(rest, limit);
+    auto const found = synod::runtime::scan_frame(rest, limit);
     if (!found) check(found.error().place <= rest.size());
     if (!found || found->size == 0) {
       check(!found || found->needed > rest.size());
@@ -103,10 +104,12 @@ extern "C" int LLVMFuzzerTestOneInput(std::uint8_t const* data, std::size_t size
   }
   // Checksums are hard to guess: the rest once more as the inside of a frame.
   if (!bytes.empty()) {
-    auto const kind = static_cast<frame_kind>(std::to_integer<int>(bytes[0]) % 6 + 1);
+    auto const kind =
+        static_cast<synod::runtime::frame_kind>(std::to_integer<int>(bytes[0]) % 6 + 1);
     byte_buffer out;
-    append_frame(out, kind, bytes.subspan(1));
-    if (auto const found = scan_frame(out.bytes(), limit); found && found->size != 0) {
+    synod::runtime::append_frame(out, kind, bytes.subspan(1));
+    if (auto const found = synod::runtime::scan_frame(out.bytes(), limit);
+        found && found->size != 0) {
       read(out.bytes(), *found);
     }
   }

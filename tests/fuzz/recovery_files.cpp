@@ -11,11 +11,11 @@
 
 namespace {
 void plan_plain_service(std::span<std::byte const> bytes) {
-  using namespace synod::adapters::detail;
+  using namespace synod::runtime;
   std::string_view const text{reinterpret_cast<char const*>(bytes.data()), bytes.size()};
   (void)parse_stored_plan(text);
   (void)probe_targets(text);
-  (void)synod::detail::from_recovery_file<survivor_plan>(bytes);
+  (void)synod::runtime::from_recovery_file<survivor_plan>(bytes);
   auto const reports = synod::decode<std::vector<survivor_report>>(bytes);
   if (!reports || !std::ranges::all_of(*reports, [](auto const& one) { return is_valid(one); }))
     return;
@@ -25,9 +25,9 @@ void plan_plain_service(std::span<std::byte const> bytes) {
 }  // namespace
 
 extern "C" int LLVMFuzzerTestOneInput(std::uint8_t const* data, std::size_t size) {
-  using namespace synod::detail::sharding;
+  using namespace synod::runtime::sharding;
   byte_view const bytes = std::as_bytes(std::span{data, size});
-  std::vector<synod::adapters::detail::node_edit> edits;
+  std::vector<synod::runtime::node_edit> edits;
   (void)parse_node_edits({reinterpret_cast<char const*>(data), size}, edits);
   transaction_tracer{0}.add_entry(bytes);
   (void)from_recovery_file<recovery_plan>(bytes);

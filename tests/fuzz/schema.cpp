@@ -48,8 +48,8 @@ void check_schema(std::span<std::uint8_t const> flips, std::span<std::byte const
 }
 
 void check_request(std::span<std::byte const> bytes) {
-  using detail::sharding::data_request;
-  auto const adapted = detail::sharding::adapted_request(
+  using synod::runtime::sharding::data_request;
+  auto const adapted = synod::runtime::sharding::adapted_request(
       bytes, [](auto call) { return std::vector<std::byte>(call.size() + 1); });
   if (!adapted.empty() && static_cast<bool>(synod::decode<data_request>(adapted)) !=
                               static_cast<bool>(synod::decode<data_request>(bytes)))

@@ -6,7 +6,7 @@
 #include "synod/runtime/shard/map/metadata_state.hpp"
 
 namespace {
-using namespace synod::detail::sharding;
+using namespace synod::runtime::sharding;
 
 void check_round_trip(shard_map const& map) {
   if (*decode_map(encode_map(map)) != map) std::abort();

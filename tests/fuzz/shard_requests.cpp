@@ -28,7 +28,7 @@ struct adder {
 }  // namespace
 
 extern "C" int LLVMFuzzerTestOneInput(std::uint8_t const* data, std::size_t size) {
-  namespace sharding = synod::detail::sharding;
+  namespace sharding = synod::runtime::sharding;
   sharding::byte_view const input = std::as_bytes(std::span{data, size});
   auto const shard = sharding::shard_factory<adder>()(0, 2);
   (void)shard->restored(input);

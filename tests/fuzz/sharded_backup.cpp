@@ -8,7 +8,7 @@
 #include "synod/runtime/shard/backup/backup_records.hpp"
 
 extern "C" int LLVMFuzzerTestOneInput(std::uint8_t const* data, std::size_t size) {
-  synod::detail::sharding::backup_record_reader reader;
+  synod::runtime::sharding::backup_record_reader reader;
   std::vector<std::uint64_t> received;
   for (auto rest = std::as_bytes(std::span{data, size}); !rest.empty();) {
     std::size_t const length = std::min(std::to_integer<std::size_t>(rest[0]), rest.size() - 1);

@@ -8,11 +8,11 @@
 #include "synod/runtime/shard/log/log_replay.hpp"
 
 extern "C" int LLVMFuzzerTestOneInput(std::uint8_t const* data, std::size_t size) {
-  synod::detail::sharding::log_replay stored;
+  synod::runtime::sharding::log_replay stored;
   if (stored.add(1, std::as_bytes(std::span(data, size)), 0).code != synod::errc::ok) return 0;
   for (auto const& [id, group] : stored.groups) {
     if (!group.contents) continue;
-    synod::detail::sharding::group_contents copy(group.contents->base_record());
+    synod::runtime::sharding::group_contents copy(group.contents->base_record());
     while (copy.log().last() < group.contents->log().last()) {
       if (!copy.apply(group.contents->piece_at(next(copy.log().last())))) std::abort();
     }

@@ -12,7 +12,7 @@
 #include "synod/runtime/node/state_check_formats.hpp"
 
 extern "C" int LLVMFuzzerTestOneInput(std::uint8_t const* data, std::size_t size) {
-  namespace node = synod::adapters::detail;
+  namespace node = synod::runtime;
   auto const bytes = std::as_bytes(std::span{data, size});
   if (auto const message = node::decode_check(bytes)) {
     auto const again = node::encode_check(*message);

@@ -3,9 +3,9 @@
 #include "synod/election.hpp"
 #include "synod/raft.hpp"
 #include "synod/replica.hpp"
-#include "synod/runtime/wire/peer_hooks.hpp"
 #include "synod/sim/detail/model_hooks.hpp"
 #include "synod/store/memory_log.hpp"
+#include "synod/wire/detail/peer_hooks.hpp"
 
 struct store : synod::memory_log {
 #if SLIP == 1

@@ -127,7 +127,7 @@ constexpr int in_leased_call = in_machine<synod::with_leases<machine_of<Call>>>;
 template <class M>
 constexpr int in_bytes = hooks::wrong_byte_machine_hook<M>();
 template <class M>
-constexpr int in_shard = id_of(hooks::sharding::find_sharded_mistake<M>());
+constexpr int in_shard = id_of(synod::runtime::sharding::find_sharded_mistake<M>());
 
 #define REJECTS(find, base, role, name)                                \
   namespace role##_##name {                                            \

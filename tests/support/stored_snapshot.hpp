@@ -20,7 +20,7 @@ struct stored_snapshot {
   }
   template <class Machine>
   result<Machine> load(Machine const& like) {
-    adapters::detail::snapshot_buffer buffer{bytes.size()};
+    runtime::snapshot_buffer buffer{bytes.size()};
     while (!buffer.is_full() && buffer.read_part(*this, {})) {
     }
     result<Machine> loaded = buffer.decode(like);

@@ -33,12 +33,12 @@ struct keyed_call {
   Call call;
 };
 
-namespace detail::sharding {
+namespace runtime::sharding {
 template <class T>
 struct acceptance {
   T response;
 };
-}  // namespace detail::sharding
+}  // namespace runtime::sharding
 
 /// What a `prepare` with a response returns: `accept_with(response)`, or a status that rejects the
 /// transaction. A bare response does not convert, because it may itself describe a failure.
@@ -48,7 +48,7 @@ class prepare_result {
   using synod_vote_type = T;
 
   template <std::convertible_to<T> Response>
-  prepare_result(detail::sharding::acceptance<Response> accepted)
+  prepare_result(runtime::sharding::acceptance<Response> accepted)
       : vote_(T(std::move(accepted.response))) {}
   prepare_result(call_status why, std::source_location by = std::source_location::current())
       : vote_(why, by) {}

@@ -15,10 +15,10 @@
 
 namespace synod::inline SYNOD_ABI {
 
-namespace detail::sharding {
+namespace runtime::sharding {
 template <class Token>
 concept admin_token = !std::convertible_to<Token, call_options>;
-}  // namespace detail::sharding
+}  // namespace runtime::sharding
 
 /// Thread-safe. Each operation blocks, unless its last argument is a callback or a completion
 /// token. A change yields a `reply<void>` once it is recorded; replicas then move in the
@@ -32,10 +32,10 @@ class shard_admin {
   template <class Token = use_blocking>
   auto add_node(std::string_view entry, call_options const& options = {},
                 Token&& token = {}) const {
-    return change(detail::sharding::metadata::add_node{std::string{entry}}, options,
+    return change(runtime::sharding::metadata::add_node{std::string{entry}}, options,
                   std::forward<Token>(token));
   }
-  template <detail::sharding::admin_token Token>
+  template <runtime::sharding::admin_token Token>
   auto add_node(std::string_view entry, Token&& token) const {
     return add_node(entry, {}, std::forward<Token>(token));
   }
@@ -43,10 +43,10 @@ class shard_admin {
   /// Moves all replicas off a node, running or not, and then removes it.
   template <class Token = use_blocking>
   auto drain_node(std::uint64_t id, call_options const& options = {}, Token&& token = {}) const {
-    return change(detail::sharding::metadata::drain_node{{id}}, options,
+    return change(runtime::sharding::metadata::drain_node{{id}}, options,
                   std::forward<Token>(token));
   }
-  template <detail::sharding::admin_token Token>
+  template <runtime::sharding::admin_token Token>
   auto drain_node(std::uint64_t id, Token&& token) const {
     return drain_node(id, {}, std::forward<Token>(token));
   }
@@ -55,10 +55,10 @@ class shard_admin {
   template <class Token = use_blocking>
   auto replace_node(std::uint64_t id, std::string_view entry, call_options const& options = {},
                     Token&& token = {}) const {
-    return change(detail::sharding::metadata::replace_node{{id}, std::string{entry}}, options,
+    return change(runtime::sharding::metadata::replace_node{{id}, std::string{entry}}, options,
                   std::forward<Token>(token));
   }
-  template <detail::sharding::admin_token Token>
+  template <runtime::sharding::admin_token Token>
   auto replace_node(std::uint64_t id, std::string_view entry, Token&& token) const {
     return replace_node(id, entry, {}, std::forward<Token>(token));
   }
@@ -67,10 +67,10 @@ class shard_admin {
   template <class Token = use_blocking>
   auto set_address(std::uint64_t id, std::string_view address, call_options const& options = {},
                    Token&& token = {}) const {
-    return change(detail::sharding::metadata::set_address{{id}, std::string{address}}, options,
+    return change(runtime::sharding::metadata::set_address{{id}, std::string{address}}, options,
                   std::forward<Token>(token));
   }
-  template <detail::sharding::admin_token Token>
+  template <runtime::sharding::admin_token Token>
   auto set_address(std::uint64_t id, std::string_view address, Token&& token) const {
     return set_address(id, address, {}, std::forward<Token>(token));
   }
@@ -82,10 +82,10 @@ class shard_admin {
         admin_calls_->clock(), options, std::forward<Token>(token),
         [to = admin_calls_](call_options const& chosen,
                             detail::completion<cluster_status> const& then) {
-          detail::sharding::metadata::admin_request{*to, chosen}.report(then);
+          runtime::sharding::metadata::admin_request{*to, chosen}.report(then);
         });
   }
-  template <detail::sharding::admin_token Token>
+  template <runtime::sharding::admin_token Token>
   auto status(Token&& token) const {
     return status({}, std::forward<Token>(token));
   }
@@ -96,31 +96,31 @@ class shard_admin {
     return detail::run_operation<void>(
         admin_calls_->clock(), options, std::forward<Token>(token),
         [to = admin_calls_](call_options const& chosen, detail::completion<void> const& then) {
-          detail::sharding::metadata::admin_request{*to, chosen}.wait_until_balanced(then);
+          runtime::sharding::metadata::admin_request{*to, chosen}.wait_until_balanced(then);
         });
   }
-  template <detail::sharding::admin_token Token>
+  template <runtime::sharding::admin_token Token>
   auto wait_until_balanced(Token&& token) const {
     return wait_until_balanced({}, std::forward<Token>(token));
   }
 
  protected:
-  explicit shard_admin(detail::sharding::shard_calls& to) noexcept : admin_calls_(&to) {}
+  explicit shard_admin(runtime::sharding::shard_calls& to) noexcept : admin_calls_(&to) {}
   ~shard_admin() = default;
 
  private:
   template <class Token>
-  auto change(detail::sharding::metadata::command const& request, call_options const& options,
+  auto change(runtime::sharding::metadata::command const& request, call_options const& options,
               Token&& token) const {
     return detail::run_operation<void>(
         admin_calls_->clock(), options, std::forward<Token>(token),
         [to = admin_calls_, request](call_options const& chosen,
                                      detail::completion<void> const& then) {
-          detail::sharding::metadata::admin_request{*to, chosen}.change(request, then);
+          runtime::sharding::metadata::admin_request{*to, chosen}.change(request, then);
         });
   }
 
-  detail::sharding::shard_calls* admin_calls_;
+  runtime::sharding::shard_calls* admin_calls_;
 };
 
 }  // namespace synod::inline SYNOD_ABI

@@ -34,12 +34,12 @@ namespace synod::inline SYNOD_ABI {
 template <class Machine>
 class sharded;
 
-namespace detail::sharding {
+namespace runtime::sharding {
 template <class Machine>
 transaction_runner runner_of(sharded<Machine> const& from) {
   return from.runner_;
 }
-}  // namespace detail::sharding
+}  // namespace runtime::sharding
 
 /// What `sharded_service`, `sharded_client` and `sharded_cluster` have in common. Thread-safe.
 ///
@@ -50,13 +50,13 @@ template <class Machine>
 class sharded : public shard_admin {
   static_assert(!detail::is_disk_machine<Machine>, "shards cannot have a disk_machine");
 
-  using key_view = detail::sharding::key_view;
-  using key_source = detail::sharding::key_source;
+  using key_view = runtime::sharding::key_view;
+  using key_source = runtime::sharding::key_source;
   /// Each `transact` instantiates this itself, which keeps the backtrace of an error short.
   template <class... Each>
-  using report = detail::sharding::call_report<detail::sharding::participant_mistake<Machine>(
-                                                   std::type_identity<std::tuple<Each...>>{}),
-                                               Each...>;
+  using report = runtime::sharding::call_report<runtime::sharding::participant_mistake<Machine>(
+                                                    std::type_identity<std::tuple<Each...>>{}),
+                                                Each...>;
 
  public:
   sharded(sharded const&) = delete;
@@ -65,13 +65,13 @@ class sharded : public shard_admin {
   /// Executes a command exactly once, or a query, on the shard of the key that it declares with a
   /// member `std::string_view shard_key() const`.
   template <class Call, class Token = use_blocking>
-    requires(!detail::sharding::meant_as_key<Call>)
+    requires(!runtime::sharding::meant_as_key<Call>)
   auto call(Call request, call_options const& options = {}, Token&& token = {}) const {
     constexpr bool is_listed = call_of<Call, Machine>;
     static_assert(is_listed, "the machine does not name this in its list of `calls`");
     if constexpr (is_listed) {
-      static_assert(sizeof(detail::sharding::key_report<Call, key_source::call>) != 0);
-      return send(detail::sharding::with_own_key(std::move(request)), options,
+      static_assert(sizeof(runtime::sharding::key_report<Call, key_source::call>) != 0);
+      return send(runtime::sharding::with_own_key(std::move(request)), options,
                   std::forward<Token>(token));
     } else {
       return reply<void>{call_status::not_understood};
@@ -85,8 +85,8 @@ class sharded : public shard_admin {
     constexpr bool is_listed = call_of<type, Machine>;
     static_assert(is_listed, "the machine does not name this in its list of `calls`");
     if constexpr (is_listed) {
-      static_assert(sizeof(detail::sharding::key_report<type, key_source::argument>) != 0);
-      return send(detail::sharding::with_key(key, std::forward<Request>(request)), options,
+      static_assert(sizeof(runtime::sharding::key_report<type, key_source::argument>) != 0);
+      return send(runtime::sharding::with_key(key, std::forward<Request>(request)), options,
                   std::forward<Token>(token));
     } else {
       return reply<void>{call_status::not_understood};
@@ -97,11 +97,11 @@ class sharded : public shard_admin {
   /// isolated from all transactions on that shard. One that declares a key of another shard is
   /// `wrong_shard`. Valid as long as `*this`.
   replicated<Machine>& at(key_view key) const& {
-    std::span const readers = detail::sharding::key_readers<detail::all_calls<Machine>>::all;
+    std::span const readers = runtime::sharding::key_readers<detail::all_calls<Machine>>::all;
     std::uint32_t const shards = shard_count_;
     std::lock_guard const lock(mutex_);
     auto& handle = shards == 0 ? early_handles_[std::string{key.text}]
-                               : handles_[detail::sharding::shard_of(key.text, shards)];
+                               : handles_[runtime::sharding::shard_of(key.text, shards)];
     if (!handle) handle = std::make_unique<shard_handle>(runner_, readers, key.text, shard_count_);
     return handle->machine;
   }
@@ -123,12 +123,12 @@ class sharded : public shard_admin {
     static_assert(sizeof(report<A>) != 0);
     return run(std::move(a), options, std::forward<Token>(token));
   }
-  template <class A, detail::sharding::calls_to<Machine> B, class Token = use_blocking>
+  template <class A, runtime::sharding::calls_to<Machine> B, class Token = use_blocking>
   auto transact(A a, B b, call_options const& options = {}, Token&& token = {}) const {
     static_assert(sizeof(report<A, B>) != 0);
     return run(std::tuple{std::move(a), std::move(b)}, options, std::forward<Token>(token));
   }
-  template <class A, detail::sharding::calls_to<Machine> B, detail::sharding::calls_to<Machine> C,
+  template <class A, runtime::sharding::calls_to<Machine> B, runtime::sharding::calls_to<Machine> C,
             class Token = use_blocking>
   auto transact(A a, B b, C c, call_options const& options = {}, Token&& token = {}) const {
     static_assert(sizeof(report<A, B, C>) != 0);
@@ -136,7 +136,7 @@ class sharded : public shard_admin {
                std::forward<Token>(token));
   }
   /// To add options or a token to more than three arguments, pass those as a `std::tuple`.
-  template <detail::sharding::calls_to<Machine>... Each>
+  template <runtime::sharding::calls_to<Machine>... Each>
     requires(sizeof...(Each) > 3)
   auto transact(Each... each) const {
     static_assert(sizeof(report<Each...>) != 0);
@@ -149,15 +149,15 @@ class sharded : public shard_admin {
     constexpr bool is_query = call_of<Query, Machine> && question_of<Query, Machine>;
     static_assert(is_query, "query_all: this is not one of the machine's queries");
     if constexpr (is_query)
-      static_assert(sizeof(detail::sharding::key_report<Query, key_source::nowhere>) != 0);
-    using response = std::vector<detail::sharding::participant_response<Machine, Query>>;
+      static_assert(sizeof(runtime::sharding::key_report<Query, key_source::nowhere>) != 0);
+    using response = std::vector<runtime::sharding::participant_response<Machine, Query>>;
     return start<response>(
         options, std::forward<Token>(token),
-        [bytes = detail::sharding::call_bytes<Machine>(query)](
+        [bytes = runtime::sharding::call_bytes<Machine>(query)](
             runner const& to, call_options const& rest, detail::completion<response> then) {
           std::uint32_t const shards = to.calls().shards();
-          std::vector<detail::sharding::participant> work(
-              shards, {0, {detail::sharding::lock_request{}}, action::query, bytes});
+          std::vector<runtime::sharding::participant> work(
+              shards, {0, {runtime::sharding::lock_request{}}, action::query, bytes});
           for (std::uint32_t shard = 0; shard < shards; ++shard) work[shard].shard = shard;
           to.run(std::move(work), rest, decoding(std::move(then), [shards](decoder& from) {
                    return from.template next<Query>(shards);
@@ -166,66 +166,67 @@ class sharded : public shard_admin {
   }
 
   // The same with a token and default options.
-  template <class Call, detail::sharding::operation_token<Machine> Token>
-    requires(!detail::sharding::meant_as_key<Call>)
+  template <class Call, runtime::sharding::operation_token<Machine> Token>
+    requires(!runtime::sharding::meant_as_key<Call>)
   auto call(Call request, Token&& token) const {
     return call(std::move(request), call_options{}, std::forward<Token>(token));
   }
-  template <class Request, detail::sharding::operation_token<Machine> Token>
+  template <class Request, runtime::sharding::operation_token<Machine> Token>
   auto call(key_view key, Request&& request, Token&& token) const {
     return call(key, std::forward<Request>(request), call_options{}, std::forward<Token>(token));
   }
-  template <class A, detail::sharding::operation_token<Machine> Token>
+  template <class A, runtime::sharding::operation_token<Machine> Token>
   auto transact(A a, Token&& token) const {
     static_assert(sizeof(report<A>) != 0);
     return run(std::move(a), {}, std::forward<Token>(token));
   }
-  template <class A, detail::sharding::calls_to<Machine> B,
-            detail::sharding::operation_token<Machine> Token>
+  template <class A, runtime::sharding::calls_to<Machine> B,
+            runtime::sharding::operation_token<Machine> Token>
   auto transact(A a, B b, Token&& token) const {
     static_assert(sizeof(report<A, B>) != 0);
     return run(std::tuple{std::move(a), std::move(b)}, {}, std::forward<Token>(token));
   }
-  template <class A, class B, detail::sharding::calls_to<Machine> C,
-            detail::sharding::operation_token<Machine> Token>
+  template <class A, class B, runtime::sharding::calls_to<Machine> C,
+            runtime::sharding::operation_token<Machine> Token>
   auto transact(A a, B b, C c, Token&& token) const {
     static_assert(sizeof(report<A, B, C>) != 0);
     return run(std::tuple{std::move(a), std::move(b), std::move(c)}, {},
                std::forward<Token>(token));
   }
-  template <class Query, detail::sharding::operation_token<Machine> Token>
+  template <class Query, runtime::sharding::operation_token<Machine> Token>
   auto query_all(Query const& query, Token&& token) const {
     return query_all(query, call_options{}, std::forward<Token>(token));
   }
 
  protected:
   /// Only stores the reference. The derived class ends all calls in its destructor.
-  explicit sharded(detail::sharding::shard_calls& to) : sharded(to, nullptr) {}
-  sharded(detail::sharding::shard_calls& to, detail::sharding::call_observer* observer)
+  explicit sharded(runtime::sharding::shard_calls& to) : sharded(to, nullptr) {}
+  sharded(runtime::sharding::shard_calls& to, runtime::sharding::call_observer* observer)
       : shard_admin(to), runner_(to), observer_(observer) {}
   ~sharded() = default;
 
  private:
-  using runner = detail::sharding::transaction_runner;
-  using action = detail::sharding::action;
-  using decoder = detail::sharding::response_decoder<Machine>;
-  friend runner detail::sharding::runner_of<Machine>(sharded const&);
+  using runner = runtime::sharding::transaction_runner;
+  using action = runtime::sharding::action;
+  using decoder = runtime::sharding::response_decoder<Machine>;
+  friend runner runtime::sharding::runner_of<Machine>(sharded const&);
 
-  struct shard_handle final : detail::sharding::shard_target {
+  struct shard_handle final : runtime::sharding::shard_target {
     struct view final : replicated<Machine> {
       explicit view(detail::call_target& target) : replicated<Machine>(target) {}
     };
-    shard_handle(runner const& to, std::span<detail::sharding::key_reader const> readers,
+    shard_handle(runner const& to, std::span<runtime::sharding::key_reader const> readers,
                  std::string_view key, std::atomic<std::uint32_t>& shards)
-        : shard_target(to, detail::call_types<Machine, detail::all_calls<Machine>>, readers,
-                       std::string{key}, shards) {}
+        : runtime::sharding::shard_target(to,
+                                          detail::call_types<Machine, detail::all_calls<Machine>>,
+                                          readers, std::string{key}, shards) {}
     view machine{*this};
   };
 
   void observe(auto const& arguments) const {
     if (observer_ == nullptr) return;
-    detail::sharding::call_reporter<Machine> reporter{*observer_};
-    detail::sharding::add_each(reporter, arguments);
+    runtime::sharding::call_reporter<Machine> reporter{*observer_};
+    runtime::sharding::add_each(reporter, arguments);
   }
   /// Calls `body(runner, options, completion<T>)` once, in the client's thread.
   template <class T, class Token, class Body>
@@ -248,27 +249,28 @@ class sharded : public shard_admin {
         options, std::forward<Token>(token),
         [one = std::move(keyed)](runner const& to, call_options const& rest,
                                  detail::completion<response> then) {
-          if constexpr (detail::sharding::lists_keys<Call>) {
-            if (!detail::sharding::has_own_key(one)) return then(call_status::wrong_shard);
+          if constexpr (runtime::sharding::lists_keys<Call>) {
+            if (!runtime::sharding::has_own_key(one)) return then(call_status::wrong_shard);
           }
-          to.call(
-              detail::sharding::keyed_participant<Machine>(one, to.calls().shards(), action::apply),
-              rest,
-              [done = std::move(then)](call_status status, detail::sharding::byte_view bytes) {
-                status == call_status::done ? done(read_reply<Machine, Call>(bytes)) : done(status);
-              });
+          to.call(runtime::sharding::keyed_participant<Machine>(one, to.calls().shards(),
+                                                                action::apply),
+                  rest,
+                  [done = std::move(then)](call_status status, runtime::sharding::byte_view bytes) {
+                    status == call_status::done ? done(read_reply<Machine, Call>(bytes))
+                                                : done(status);
+                  });
         });
   }
   auto run(auto given, call_options const& options, auto&& token) const {
-    auto arguments = detail::sharding::keyed_arguments(std::move(given));
+    auto arguments = runtime::sharding::keyed_arguments(std::move(given));
     using response = decltype(std::declval<decoder&>().take(arguments));
     observe(arguments);
     return start<response>(
         options, std::forward<decltype(token)>(token),
         [all = std::make_shared<decltype(arguments)>(std::move(arguments))](
             runner const& to, call_options const& rest, detail::completion<response> then) {
-          detail::sharding::participant_encoder<Machine> encoder{to.calls().shards()};
-          detail::sharding::add_each(encoder, *all);
+          runtime::sharding::participant_encoder<Machine> encoder{to.calls().shards()};
+          runtime::sharding::add_each(encoder, *all);
           if (encoder.has_wrong_key) return then(call_status::wrong_shard);
           to.run(std::move(encoder.work), rest,
                  decoding(std::move(then), [all](decoder& from) { return from.take(*all); }));
@@ -276,7 +278,7 @@ class sharded : public shard_admin {
   }
   template <class T, class Take>
   static auto decoding(detail::completion<T> then, Take const& take) {
-    return [done = std::move(then), take](reply<detail::sharding::responses> results) {
+    return [done = std::move(then), take](reply<runtime::sharding::responses> results) {
       if (!results) return done(results.status());
       decoder from{*std::move(results)};
       done(from.checked(take(from)));
@@ -284,7 +286,7 @@ class sharded : public shard_admin {
   }
 
   runner runner_;
-  detail::sharding::call_observer* observer_;
+  runtime::sharding::call_observer* observer_;
   mutable std::atomic<std::uint32_t> shard_count_ = 0;  ///< 0 until the first call through `at`
   mutable std::mutex mutex_;
   mutable std::map<std::uint32_t, std::unique_ptr<shard_handle>> handles_;
@@ -297,7 +299,8 @@ template <class Machine>
 reply<std::vector<limit_info>> list_limits(
     sharded<Machine> const& service, call_options const& options = {},
     std::source_location by = std::source_location::current()) {
-  return detail::sharding::shard_limits<>{detail::sharding::runner_of(service), options, by}.list();
+  return runtime::sharding::shard_limits<>{runtime::sharding::runner_of(service), options, by}
+      .list();
 }
 
 /// Changes a limit by one log entry in each shard. Blocks, with the timeout for each of two steps.
@@ -307,7 +310,7 @@ reply<void> set_limit(sharded<Machine> const& service, std::string_view name, Nu
                       call_options const& options = {},
                       std::source_location by = std::source_location::current()) {
   if (std::cmp_less(value, 0)) return call_status::limit_out_of_range;
-  return detail::sharding::shard_limits<>{detail::sharding::runner_of(service), options, by}.set(
+  return runtime::sharding::shard_limits<>{runtime::sharding::runner_of(service), options, by}.set(
       name, static_cast<std::uint64_t>(value));
 }
 

@@ -25,8 +25,7 @@ class sharded_store {
  public:
   template <class Machine>
   explicit sharded_store(sharded<Machine> const& service, transact_options limits = {})
-      : link_(synod::detail::sharding::store_link::to<Machine>(
-            synod::detail::sharding::runner_of(service))),
+      : link_(runtime::sharding::store_link::to<Machine>(runtime::sharding::runner_of(service))),
         limits_(limits) {}
   template <class Machine>
   explicit sharded_store(sharded<Machine> const&&, transact_options = {}) = delete;
@@ -64,14 +63,14 @@ class sharded_store {
   /// A lazy view of one state of the whole store, in key order. The timeout applies to each page.
   paged_view<key_value> scan(key_range const& keys, call_options const& options = {}) const {
     if (keys.end.empty()) return at(keys.key).scan(keys, options);
-    return paged_view<key_value>{synod::detail::sharding::merged_scan{link_, keys, options}};
+    return paged_view<key_value>{runtime::sharding::merged_scan{link_, keys, options}};
   }
 
   /// As `store::transact`. The function always reads a consistent state. After two conflicts it
   /// runs under locks, so that other writers cannot starve it.
   template <class Function, class Token = use_blocking>
   auto transact(Function function, call_options const& options = {}, Token&& token = {}) const {
-    return synod::detail::mvcc::run_transaction<synod::detail::sharding::store_transaction>(
+    return synod::detail::mvcc::run_transaction<runtime::sharding::store_transaction>(
         backend(0u), limits_, std::move(function), options, std::forward<Token>(token));
   }
 
@@ -93,26 +92,27 @@ class sharded_store {
   }
 
  private:
-  using shard_store = synod::detail::sharding::shard_store;
+  using shard_store = runtime::sharding::shard_store;
 
   std::shared_ptr<shard_store const> backend(shard_store::selector which) const {
     return std::make_shared<shard_store>(link_, std::move(which));
   }
   void erase_everywhere(key_range const& keys, call_options const& options,
                         synod::detail::completion<store_result> then) const {
-    post_step(link_.runner(), options, std::move(then),
-              [link = link_, keys](call_options const& rest, auto const& done) {
-                link.run_everywhere<std::int64_t>(
-                    synod::detail::sharding::action::prepare,
-                    store_calls::txn{.then = {store_calls::erase{keys}}}, rest,
-                    [done](auto const& counts) {
-                      if (!counts) return done(counts.status());
-                      done(store_result{.count = std::reduce(counts->begin(), counts->end())});
-                    });
+    runtime::sharding::post_step(
+        link_.runner(), options, std::move(then),
+        [link = link_, keys](call_options const& rest, auto const& done) {
+          link.run_everywhere<std::int64_t>(
+              runtime::sharding::action::prepare,
+              store_calls::txn{.then = {store_calls::erase{keys}}}, rest,
+              [done](auto const& counts) {
+                if (!counts) return done(counts.status());
+                done(store_result{.count = std::reduce(counts->begin(), counts->end())});
               });
+        });
   }
 
-  synod::detail::sharding::store_link link_;
+  runtime::sharding::store_link link_;
   transact_options limits_;
 };
 

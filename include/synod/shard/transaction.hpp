@@ -15,23 +15,26 @@ namespace synod::inline SYNOD_ABI {
 
 /// A participant of `sharded::transact`. The key selects the shard and the lock.
 template <class Call>
-[[nodiscard]] keyed_call<std::remove_cvref_t<Call>> on(detail::sharding::key_view key,
+[[nodiscard]] keyed_call<std::remove_cvref_t<Call>> on(runtime::sharding::key_view key,
                                                        Call&& call) {
-  using detail::sharding::key_report, detail::sharding::key_source;
-  static_assert(sizeof(key_report<std::remove_cvref_t<Call>, key_source::argument>) != 0);
-  return detail::sharding::with_key(key, std::forward<Call>(call));
+  using runtime::sharding::key_report, runtime::sharding::key_source;
+  static_assert(sizeof(runtime::sharding::key_report<std::remove_cvref_t<Call>,
+                                                     runtime::sharding::key_source::argument>) !=
+                0);
+  return runtime::sharding::with_key(key, std::forward<Call>(call));
 }
 /// For a call that declares its key with a member `std::string_view shard_key() const`.
 template <class Call>
 [[nodiscard]] keyed_call<std::remove_cvref_t<Call>> on(Call&& call) {
-  using detail::sharding::key_report, detail::sharding::key_source;
-  static_assert(sizeof(key_report<std::remove_cvref_t<Call>, key_source::call>) != 0);
-  return detail::sharding::with_own_key(std::forward<Call>(call));
+  using runtime::sharding::key_report, runtime::sharding::key_source;
+  static_assert(sizeof(runtime::sharding::key_report<std::remove_cvref_t<Call>,
+                                                     runtime::sharding::key_source::call>) != 0);
+  return runtime::sharding::with_own_key(std::forward<Call>(call));
 }
 
 /// Accepts the transaction. The caller of `transact` gets `response` if it commits.
 template <class T>
-detail::sharding::acceptance<std::decay_t<T>> accept_with(T&& response) {
+runtime::sharding::acceptance<std::decay_t<T>> accept_with(T&& response) {
   return {std::forward<T>(response)};
 }
 

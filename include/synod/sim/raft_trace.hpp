@@ -419,12 +419,12 @@ class traced_core : public raft::core<raft_trace::traced<Config>> {
   raft_trace::opener messages_;
 };
 
-namespace detail {
+namespace runtime {
 template <class Config, class Sink>
   requires can_widen<Config>
 struct widened<traced_core<Config, Sink>>
     : std::type_identity<traced_core<wide_options<Config>, Sink>> {};
-}  // namespace detail
+}  // namespace runtime
 
 /// Steps cores of `Config` through a trace, of one node or of several. The number of the first line
 /// that is not what a core does, from 1 on; 0 where there is none. Where it was told something

@@ -106,9 +106,9 @@ class sim_upgrades {
   static constexpr std::uint64_t first_ticket = std::uint64_t{1} << 62;
 
   struct host_state {
-    protocol_agreement protocol;
-    adapters::detail::group_turn turn;
-    outstanding_calls calls = outstanding_calls();
+    runtime::protocol_agreement protocol;
+    runtime::group_turn turn;
+    runtime::outstanding_calls calls = runtime::outstanding_calls();
   };
   struct node {
     bool is_new = false;
@@ -145,7 +145,7 @@ class sim_upgrades {
     host_state& host = *nodes_[slot].host;
     sessions const& state = replica.machine().inner();
     member_view<Replica> view{replica, now};
-    adapters::detail::raise_protocol(host.protocol, view, state, hello_of, now);
+    runtime::raise_protocol(host.protocol, view, state, hello_of, now);
     host.turn.run(view, state, host.calls, now);
     if (host.turn.is_announced()) nodes_[slot].counts_as_new = nodes_[slot].is_new;
   }

@@ -84,7 +84,7 @@ class fake_node final : public synod::adapters::service_node<redis_machine> {
   machine::sessions<redis_machine> const& state() const noexcept override { return state_; }
   synod::any_log const& log() const noexcept override { return log_; }
   bool take_snapshot() noexcept override { return snapshot; }
-  synod::adapters::node_list const& nodes() const noexcept override { return members_; }
+  synod::runtime::node_list const& nodes() const noexcept override { return members_; }
   bool is_connected(synod::node_id node) const override { return node.value < 3; }
   std::string about(synod::node_id) const override { return {}; }
   bool campaigns() const noexcept override { return false; }
@@ -110,7 +110,7 @@ class fake_node final : public synod::adapters::service_node<redis_machine> {
 
   machine::sessions<redis_machine> state_;
   synod::any_log log_{std::make_shared<synod::memory_disk>(1)};
-  synod::adapters::node_list members_{
+  synod::runtime::node_list members_{
       {{1}, {"10.0.0.1", 7379}}, {{2}, {"10.0.0.2", 7379}}, {{3}, {"10.0.0.3", 7379}}};
 };
 

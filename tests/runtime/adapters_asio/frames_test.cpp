@@ -25,30 +25,32 @@ std::vector<std::byte> framed(auto const& fill) {
 }  // namespace
 
 TEST_CASE("A frame is whole at its last byte and not before, and says how many it needs") {
-  auto const bytes =
-      framed([](byte_buffer& out) { append_frame(out, frame_kind::hello, {}, a_hello()); });
+  auto const bytes = framed([](byte_buffer& out) {
+    synod::runtime::append_frame(out, synod::runtime::frame_kind::hello, {}, a_hello());
+  });
   for (std::size_t n = 0; n < bytes.size(); ++n) {
-    auto const part = scan_frame(std::span(bytes).first(n), limit);
+    auto const part = synod::runtime::scan_frame(std::span(bytes).first(n), limit);
     REQUIRE(part);
     CHECK(part->size == 0);
     CHECK(part->needed == (n < frame_overhead ? frame_overhead : bytes.size()));
   }
-  auto const whole = scan_frame(bytes, limit);
+  auto const whole = synod::runtime::scan_frame(bytes, limit);
   REQUIRE(whole);
   CHECK(whole->size == bytes.size());
-  CHECK(whole->kind == frame_kind::hello);
+  CHECK(whole->kind == synod::runtime::frame_kind::hello);
   auto const back = decode<peer_hello>(whole->body);
   REQUIRE(back);
   CHECK(*back == a_hello());
 }
 
 TEST_CASE("Any byte that is changed is found out") {
-  auto const bytes =
-      framed([](byte_buffer& out) { append_frame(out, frame_kind::hello, {}, a_hello()); });
+  auto const bytes = framed([](byte_buffer& out) {
+    synod::runtime::append_frame(out, synod::runtime::frame_kind::hello, {}, a_hello());
+  });
   for (std::size_t n = 0; n < bytes.size(); ++n) {
     auto changed = bytes;
     changed[n] ^= std::byte{1};
-    auto const found = scan_frame(changed, limit);
+    auto const found = synod::runtime::scan_frame(changed, limit);
     // A longer length waits for more, which never agrees with the checksum.
     CHECK((!found || (found->size == 0 && n >= 8 && n < 16)));
     if (!found) CHECK(found.error().place <= bytes.size());
@@ -56,31 +58,34 @@ TEST_CASE("Any byte that is changed is found out") {
 }
 
 TEST_CASE("A length beyond the limit is refused by the head alone, garbage by its first byte") {
-  auto bytes = framed([](byte_buffer& out) { append_frame(out, frame_kind::alive, {}); });
+  auto bytes = framed([](byte_buffer& out) {
+    synod::runtime::append_frame(out, synod::runtime::frame_kind::alive, {});
+  });
   bytes.resize(frame_overhead);
   bytes[14] = std::byte{1};  // 2^48 bytes
-  auto const huge = scan_frame(bytes, limit);
+  auto const huge = synod::runtime::scan_frame(bytes, limit);
   REQUIRE(!huge);
   CHECK(huge.error().code == errc::too_large);
   CHECK(huge.error().place == 8);
 
-  auto const garbage = scan_frame(peers::bytes_of("GET / HTTP/1.1"), limit);
+  auto const garbage = synod::runtime::scan_frame(peers::bytes_of("GET / HTTP/1.1"), limit);
   REQUIRE(!garbage);
   CHECK(garbage.error().place == 0);
-  CHECK(scan_frame(peers::bytes_of("SYNX"), limit).error().place == 3);
+  CHECK(synod::runtime::scan_frame(peers::bytes_of("SYNX"), limit).error().place == 3);
 }
 
 TEST_CASE("A kind that does not exist, and a frame without one, are refused") {
   for (std::uint8_t kind : {std::uint8_t{0}, std::uint8_t{7}, std::uint8_t{255}}) {
-    auto const bytes =
-        framed([&](byte_buffer& out) { append_frame(out, static_cast<frame_kind>(kind), {}); });
-    auto const found = scan_frame(bytes, limit);
+    auto const bytes = framed([&](byte_buffer& out) {
+      synod::runtime::append_frame(out, static_cast<synod::runtime::frame_kind>(kind), {});
+    });
+    auto const found = synod::runtime::scan_frame(bytes, limit);
     REQUIRE(!found);
     CHECK(found.error().place == frame_overhead);
   }
   std::vector<std::byte> empty(frame_overhead);
-  REQUIRE(seal_frame(peer_frame_version, 0, empty));
-  CHECK(!scan_frame(empty, limit));
+  REQUIRE(seal_frame(synod::runtime::peer_frame_version, 0, empty));
+  CHECK(!synod::runtime::scan_frame(empty, limit));
 }
 
 TEST_CASE("A message of Raft and its entries come back, and only as many as it says") {
@@ -90,11 +95,12 @@ TEST_CASE("A message of Raft and its entries come back, and only as many as it s
   m.count = 3;
   auto const entries = peers::entries_of(3, 10);
   for (std::uint32_t claimed : {0u, 2u, 3u, 4u, ~0u}) {
-    auto const bytes = framed(
-        [&](byte_buffer& out) { append_frame(out, frame_kind::message, entries, claimed, m); });
-    auto const found = scan_frame(bytes, limit);
+    auto const bytes = framed([&](byte_buffer& out) {
+      synod::runtime::append_frame(out, synod::runtime::frame_kind::message, entries, claimed, m);
+    });
+    auto const found = synod::runtime::scan_frame(bytes, limit);
     REQUIRE(found);
-    auto const in = read_message<raft::message>(found->body);
+    auto const in = synod::runtime::read_message<raft::message>(found->body);
     CAPTURE(claimed);
     if (claimed == 3 || claimed == 0) {  // 0: bytes that are no entries, as of a snapshot
       REQUIRE(in);
@@ -115,14 +121,15 @@ TEST_CASE("A forwarded request comes back, and what belongs to it") {
   what.outcome = outcome::refused;
   what.leader = node_id{3};
   auto const bytes = framed([&](byte_buffer& out) {
-    append_frame(out, frame_kind::forwarded, peers::bytes_of("response"), what);
+    synod::runtime::append_frame(out, synod::runtime::frame_kind::forwarded,
+                                 peers::bytes_of("response"), what);
   });
-  auto const in = read_forwarded(scan_frame(bytes, limit)->body);
+  auto const in = read_forwarded(synod::runtime::scan_frame(bytes, limit)->body);
   REQUIRE(in);
   CHECK(equal(in->what, what));
   CHECK(peers::text_of(in->bytes) == "response");
   for (std::size_t cut = 0; cut < 26; ++cut) {  // what a forwarded request takes
-    CHECK(!read_forwarded(scan_frame(bytes, limit)->body.first(cut)));
+    CHECK(!read_forwarded(synod::runtime::scan_frame(bytes, limit)->body.first(cut)));
   }
 }
 

@@ -48,7 +48,7 @@ struct handshake_storm {
     queue.turn([this] { return now; });
   }
 
-  synod::adapters::detail::handshake_queue queue;
+  synod::runtime::handshake_queue queue;
   std::multimap<synod::instant, std::function<void()>> events;
   synod::splitmix64 random{1};
   synod::instant now;

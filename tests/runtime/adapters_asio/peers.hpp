@@ -182,9 +182,9 @@ class stranger {
     boost::asio::write(socket_, boost::asio::buffer(bytes.data(), bytes.size()), ignored);
   }
   template <class... Values>
-  void say(frame_kind kind, Values const&... values) {
+  void say(synod::runtime::frame_kind kind, Values const&... values) {
     byte_buffer out;
-    append_frame(out, kind, {}, values...);
+    synod::runtime::append_frame(out, kind, {}, values...);
     say(out.bytes());
   }
   /// Reads what is there; whether the other side has closed.
@@ -197,9 +197,9 @@ class stranger {
     }
     return failed != boost::asio::error::would_block;
   }
-  std::optional<frame_kind> first_kind() {
+  std::optional<synod::runtime::frame_kind> first_kind() {
     is_closed();
-    auto const found = scan_frame(heard, max_hello_bytes);
+    auto const found = synod::runtime::scan_frame(heard, synod::runtime::max_hello_bytes);
     return found && found->size != 0 ? std::optional(found->kind) : std::nullopt;
   }
   std::vector<std::byte> heard;

@@ -50,8 +50,8 @@ TEST_CASE("A peer whose connection ends without a goodbye is lost, and that is t
   node two(io, identity(2), where, heard);
   {
     stranger dies(io, where[1].at.port);
-    dies.say(frame_kind::hello, peer_hello{protocol_version, identity(1), {2}});
-    dies.say(frame_kind::ready);
+    dies.say(synod::runtime::frame_kind::hello, peer_hello{protocol_version, identity(1), {2}});
+    dies.say(synod::runtime::frame_kind::ready);
     REQUIRE(until(io, [&] { return heard.count("+1") == 1 && !dies.is_closed(); }));
   }
   CHECK(until(io, [&] { return heard.count("-1 closed by the other side") == 1; }));
@@ -81,8 +81,8 @@ TEST_CASE("A newer connection of the same node takes the place of a dead one", "
     auto who = identity(1);
     who.life = {life};
     stranger s(io, where[1].at.port);
-    s.say(frame_kind::hello, peer_hello{protocol_version, who, {2}});
-    s.say(frame_kind::ready);
+    s.say(synod::runtime::frame_kind::hello, peer_hello{protocol_version, who, {2}});
+    s.say(synod::runtime::frame_kind::ready);
     return s;
   };
   stranger first = dial(1);
@@ -118,7 +118,7 @@ TEST_CASE("A connection on which nothing comes any more is given up, and dialled
   };
   stranger mute = next();
   if (sends_hello) {  // and then nothing more
-    mute.say(frame_kind::hello, peer_hello{protocol_version, identity(2), {1}});
+    mute.say(synod::runtime::frame_kind::hello, peer_hello{protocol_version, identity(2), {1}});
     REQUIRE(until(io, [&] { return heard.count("+2") == 1; }));
     REQUIRE(until(io, [&] { return heard.count("-2 silent for 200 ms") == 1; }));
   } else {

@@ -110,9 +110,10 @@ TEST_CASE("Another version of the protocol is told so, however its hello goes on
   ear second;
   node two(io, identity(2), where, second);
   stranger s(io, where[1].at.port);
-  s.say(frame_kind::hello, std::uint32_t{99}, std::string("something new"));
-  REQUIRE(until(io, [&] { return s.first_kind() == frame_kind::refusal; }));
-  auto const why = decode<peer_refusal>(scan_frame(s.heard, max_hello_bytes)->body);
+  s.say(synod::runtime::frame_kind::hello, std::uint32_t{99}, std::string("something new"));
+  REQUIRE(until(io, [&] { return s.first_kind() == synod::runtime::frame_kind::refusal; }));
+  auto const why = decode<peer_refusal>(
+      synod::runtime::scan_frame(s.heard, synod::runtime::max_hello_bytes)->body);
   REQUIRE(why);
   CHECK(to_text(*why) ==
         "another protocol version (99 instead of " + std::to_string(protocol_version) + ")");
@@ -125,9 +126,10 @@ TEST_CASE("A program before 0.3.0 is rejected, and both sides can tell why") {
   ear second;
   node two(io, identity(2), where, second);
   stranger s(io, where[1].at.port);
-  s.say(frame_kind::hello, peer_hello{9, identity(1), {2}, 5});
-  REQUIRE(until(io, [&] { return s.first_kind() == frame_kind::refusal; }));
-  auto const why = decode<peer_refusal>(scan_frame(s.heard, max_hello_bytes)->body);
+  s.say(synod::runtime::frame_kind::hello, peer_hello{9, identity(1), {2}, 5});
+  REQUIRE(until(io, [&] { return s.first_kind() == synod::runtime::frame_kind::refusal; }));
+  auto const why = decode<peer_refusal>(
+      synod::runtime::scan_frame(s.heard, synod::runtime::max_hello_bytes)->body);
   REQUIRE(why);
   CHECK(to_text(*why).find("before synod 0.3.0") != std::string::npos);
   CHECK(to_text({why->why, why->expected, why->found}).ends_with("upgrade that side"));
@@ -139,9 +141,10 @@ TEST_CASE("The node with the higher id does not dial: it is told who does") {
   ear first;
   node one(io, identity(1), where, first);
   stranger s(io, where[0].at.port);
-  s.say(frame_kind::hello, peer_hello{protocol_version, identity(2), {1}});
-  REQUIRE(until(io, [&] { return s.first_kind() == frame_kind::refusal; }));
-  auto const why = decode<peer_refusal>(scan_frame(s.heard, max_hello_bytes)->body);
+  s.say(synod::runtime::frame_kind::hello, peer_hello{protocol_version, identity(2), {1}});
+  REQUIRE(until(io, [&] { return s.first_kind() == synod::runtime::frame_kind::refusal; }));
+  auto const why = decode<peer_refusal>(
+      synod::runtime::scan_frame(s.heard, synod::runtime::max_hello_bytes)->body);
   REQUIRE(why);
   CHECK(to_text(*why) ==
         "it dials node 2 itself, at " + to_text(where[1].at) + ": is that node listening there?");

@@ -123,9 +123,9 @@ TEST_CASE("Addresses are read, and printed as they are read") {
 }
 
 TEST_CASE("Pauses double to the cap, each between a half and the whole, as the seed draws them") {
-  redial_pause pause(milliseconds(50), milliseconds(1000), 42);
-  redial_pause same(milliseconds(50), milliseconds(1000), 42);
-  redial_pause other(milliseconds(50), milliseconds(1000), 43);
+  synod::runtime::redial_pause pause(milliseconds(50), milliseconds(1000), 42);
+  synod::runtime::redial_pause same(milliseconds(50), milliseconds(1000), 42);
+  synod::runtime::redial_pause other(milliseconds(50), milliseconds(1000), 43);
   bool differs = false;
   for (std::uint64_t whole : {50u, 100u, 200u, 400u, 800u, 1000u, 1000u}) {
     duration const drawn = pause.next();
@@ -142,7 +142,7 @@ TEST_CASE("Pauses double to the cap, each between a half and the whole, as the s
 }
 
 TEST_CASE("The same trouble of the same one is told once a minute, all trouble 64 times") {
-  report_once reports;
+  synod::runtime::report_once reports;
   instant const now{5};
   CHECK(reports.is_due("a", "x", now));
   CHECK(!reports.is_due("a", "x", now + seconds(59)));

@@ -12,11 +12,13 @@ namespace shared_checksum_test {
 
 TEST_CASE("a shared checksum is reused only for the same fields and the same tail") {
   namespace wire = synod::adapters;
-  wire::detail::shared_checksum shared;
+  synod::runtime::shared_checksum shared;
   auto const is_valid = [&](std::uint64_t field, std::span<std::byte const> tail) {
     wire::byte_buffer out;
-    shared.seal(wire::detail::append_unsealed(out, wire::frame_kind::message, tail, field), tail);
-    return static_cast<bool>(wire::scan_frame(out.bytes(), 1 << 20));
+    shared.seal(
+        synod::runtime::append_unsealed(out, synod::runtime::frame_kind::message, tail, field),
+        tail);
+    return static_cast<bool>(synod::runtime::scan_frame(out.bytes(), 1 << 20));
   };
   std::vector<std::byte> one(8192);
   std::vector<std::byte> const other(8192, std::byte{1});

@@ -16,7 +16,7 @@
 #include "tests/support/descriptor_limit.hpp"
 
 using namespace peers;
-namespace net = synod::adapters::detail;
+namespace net = synod::runtime;
 
 namespace {
 

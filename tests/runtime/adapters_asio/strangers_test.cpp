@@ -22,9 +22,9 @@ struct scene {
   // A stranger that has been let in as node 1.
   stranger let_in(std::uint32_t protocol = protocol_version) {
     stranger s(io, port);
-    s.say(frame_kind::hello, peer_hello{protocol, identity(1), {2}});
-    REQUIRE(until(io, [&] { return s.first_kind() == frame_kind::hello; }));
-    s.say(frame_kind::ready);
+    s.say(synod::runtime::frame_kind::hello, peer_hello{protocol, identity(1), {2}});
+    REQUIRE(until(io, [&] { return s.first_kind() == synod::runtime::frame_kind::hello; }));
+    s.say(synod::runtime::frame_kind::ready);
     REQUIRE(until(io, [&] { return two.net.is_connected({1}); }));
     return s;
   }
@@ -32,7 +32,8 @@ struct scene {
 
 std::vector<std::byte> a_message(std::uint64_t number, std::size_t size = 100) {
   byte_buffer out;
-  append_frame(out, frame_kind::message, entries_of(1, size), std::uint32_t{1}, note{number, 0});
+  synod::runtime::append_frame(out, synod::runtime::frame_kind::message, entries_of(1, size),
+                               std::uint32_t{1}, note{number, 0});
   return {out.bytes().begin(), out.bytes().end()};
 }
 
@@ -41,7 +42,7 @@ std::vector<std::byte> a_message(std::uint64_t number, std::size_t size = 100) {
 TEST_CASE("A refusal before any hello closes that connection, and nothing else") {
   scene s;
   stranger guest(s.io, s.port);
-  guest.say(frame_kind::refusal, refused_for(hello_refusal::wrong_direction, 2, 1));
+  guest.say(synod::runtime::frame_kind::refusal, refused_for(hello_refusal::wrong_direction, 2, 1));
   CHECK(until(s.io, [&] { return guest.is_closed(); }));
   CHECK(s.heard.count("unexpected kind") == 1);
   s.let_in();
@@ -69,7 +70,7 @@ TEST_CASE("A message before the hello, or a second hello, closes the connection"
   CHECK(s.heard.messages.empty());
 
   stranger twice = s.let_in();
-  twice.say(frame_kind::hello, peer_hello{protocol_version, identity(1), {2}});
+  twice.say(synod::runtime::frame_kind::hello, peer_hello{protocol_version, identity(1), {2}});
   CHECK(until(s.io, [&] { return twice.is_closed(); }));
   CHECK(s.heard.count("-1 frame: a second hello") == 1);
 }
@@ -103,7 +104,8 @@ TEST_CASE("A wrong checksum and a huge length end the connection at the byte the
     CHECK(s.heard.messages.size() == 1);
     // hello, ready, a message, and the checksum's field
     std::size_t const hello =
-        peer_frame_bytes(0, peer_hello{protocol_version, identity(1), {2}}) + peer_frame_bytes(0);
+        synod::runtime::peer_frame_bytes(0, peer_hello{protocol_version, identity(1), {2}}) +
+        synod::runtime::peer_frame_bytes(0);
     CHECK(s.heard.count("-1 frame: checksum mismatch, at byte " +
                         std::to_string(hello + bytes.size() + 16)) == 1);
   }
@@ -123,7 +125,7 @@ TEST_CASE("A wrong checksum and a huge length end the connection at the byte the
   }
   SECTION("a message that is none") {
     stranger guest = s.let_in();
-    guest.say(frame_kind::message, std::uint32_t{1}, note{1, 1});
+    guest.say(synod::runtime::frame_kind::message, std::uint32_t{1}, note{1, 1});
     CHECK(until(s.io, [&] { return guest.is_closed(); }));
     CHECK(s.heard.count("-1 message: entry count mismatch") == 1);
   }
@@ -134,8 +136,8 @@ TEST_CASE("What only a later version knows is as if lost; of the same version it
   for (std::uint32_t const version : {protocol_version + 1, protocol_version}) {
     scene s;
     stranger guest = s.let_in(version);
-    guest.say(frame_kind::message, std::uint32_t{0}, members, std::uint64_t{1}, std::uint32_t{1},
-              std::uint32_t{1});
+    guest.say(synod::runtime::frame_kind::message, std::uint32_t{0}, members, std::uint64_t{1},
+              std::uint32_t{1}, std::uint32_t{1});
     guest.say(a_message(7));
     if (version == protocol_version) {
       CHECK(until(s.io, [&] { return guest.is_closed(); }));
@@ -153,7 +155,8 @@ TEST_CASE("A hello must come in time, and whole") {
   stranger mute(s.io, s.port);
   stranger slow(s.io, s.port);
   byte_buffer hello;
-  append_frame(hello, frame_kind::hello, {}, peer_hello{protocol_version, identity(1), {2}});
+  synod::runtime::append_frame(hello, synod::runtime::frame_kind::hello, {},
+                               peer_hello{protocol_version, identity(1), {2}});
   auto const begun = std::chrono::steady_clock::now();
   std::size_t said = 0;
   CHECK(until(s.io, [&] {
@@ -162,7 +165,7 @@ TEST_CASE("A hello must come in time, and whole") {
     return mute.is_closed() && slow_is_closed;
   }));
   CHECK(std::chrono::steady_clock::now() - begun >= std::chrono::milliseconds(200));
-  CHECK(mute.first_kind() == frame_kind::refusal);
+  CHECK(mute.first_kind() == synod::runtime::frame_kind::refusal);
   CHECK(s.heard.count("refused: no hello within 200 ms") == 1);
 }
 
@@ -210,12 +213,13 @@ TEST_CASE("A peer that does not read: its queue is bounded, the oldest stays, it
   std::uint64_t next = 0;
   std::size_t at = 0;
   CHECK(until(s.io, [&] {
-    guest.say(frame_kind::alive);
+    guest.say(synod::runtime::frame_kind::alive);
     (void)guest.is_closed();
-    while (auto const found = scan_frame(std::span(guest.heard).subspan(at), 1 << 20)) {
+    while (auto const found =
+               synod::runtime::scan_frame(std::span(guest.heard).subspan(at), 1 << 20)) {
       if (found->size == 0) break;
-      if (found->kind == frame_kind::message) {
-        auto const in = read_message<note>(found->body);
+      if (found->kind == synod::runtime::frame_kind::message) {
+        auto const in = synod::runtime::read_message<note>(found->body);
         REQUIRE(in);
         REQUIRE(in->message.number == next++);
       }

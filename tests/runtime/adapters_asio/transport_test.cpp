@@ -119,7 +119,7 @@ TEST_CASE("A port in use and a host that does not exist are told in words") {
   CHECK(again.wrong->find("this port is in use") != std::string::npos);
   CHECK(again.wrong->find(to_text(where[0].at)) != std::string::npos);
 
-  namespace net = synod::adapters::detail;
+  namespace net = synod::runtime;
   boost::asio::use_service<net::lookup_service>(io).look_up = [](std::string const& host,
                                                                  std::uint16_t port) {
     if (host == "127.0.0.1") return net::look_up_now(host, port);

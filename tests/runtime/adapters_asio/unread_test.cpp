@@ -14,11 +14,11 @@
 // NOLINTBEGIN(bugprone-chained-comparison): Catch2's assertions expand to one
 namespace {
 
-namespace wire = synod::adapters::detail;
-using synod::adapters::frame_kind;
+namespace wire = synod::runtime;
+using synod::runtime::frame_kind;
 
 struct end_recorder {
-  static std::optional<synod::error> on_frame(wire::peer_link&, frame_kind,
+  static std::optional<synod::error> on_frame(wire::peer_link&, synod::runtime::frame_kind,
                                               std::span<std::byte const>) {
     return std::nullopt;
   }
@@ -47,11 +47,11 @@ TEST_CASE("a client that sends but never reads is closed") {
   link->begin();
   link->charge_to(&account);
   link->open();
-  REQUIRE(link->send(2, frame_kind::forwarded, std::vector<std::byte>(2U << 20)));
+  REQUIRE(link->send(2, synod::runtime::frame_kind::forwarded, std::vector<std::byte>(2U << 20)));
   REQUIRE(account.is_above(2));  // so the client has 3 s, and not 30 s
 
   CHECK(peers::until(io, [&] {
-    client.say(frame_kind::alive);
+    client.say(synod::runtime::frame_kind::alive);
     return !owner.reason.empty();
   }));
   CHECK(owner.reason == "it does not read");

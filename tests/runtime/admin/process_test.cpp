@@ -100,7 +100,7 @@ TEST_CASE("after a fork, calls fail at once and the parent keeps its lock") {
 }
 
 TEST_CASE("a sharded service knows the signatures that cf587d5 gave to the coordination machines") {
-  using synod::detail::sharding::program_of;
+  using synod::runtime::sharding::program_of;
   CHECK(program_of<co::machine>().released.signature == 5758805436868198804U);
   CHECK(program_of<synod::with_leases<co::queue_machine>>().released.signature ==
         13712767041961291292U);

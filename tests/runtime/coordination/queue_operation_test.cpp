@@ -186,7 +186,7 @@ TEST_CASE("queue: the lag counts from the oldest unfinished message, and shards 
     for (int shard = 0; shard < 2; ++shard) q.machine.synod_report(report);
     std::string const line = std::string{"lag_seconds{topic=\"t\",group=\""} + group + "\"} " +
                              std::to_string(seconds) + "\n";
-    return synod::adapters::detail::metrics_of(report).find(line) != std::string::npos;
+    return synod::runtime::metrics_of(report).find(line) != std::string::npos;
   };
   REQUIRE(q.run(calls::settle{{}, {{"t", "late"}}, synod::seconds(100)}));
   q.pass(1s);
@@ -211,12 +211,12 @@ TEST_CASE("queue: metrics have bounded labels, and names remain text") {
   REQUIRE(q.run(calls::settle{{}, {{odd}, {odd}}}));
   synod::detail::status_report report;
   q.machine.synod_report(report);
-  std::string const metrics = synod::adapters::detail::metrics_of(report);
+  std::string const metrics = synod::runtime::metrics_of(report);
   CHECK(std::count(metrics.begin(), metrics.end(), '{') == 6 * 200);
   CHECK(metrics.find("\nsynod_queue_backlog 1002\n") != std::string::npos);
   CHECK(metrics.find(R"({topic="<b>\"\\\\x0a\\xff)"
                      "\xc3\xa9\",group=\"\"} 2\n") != std::string::npos);
-  std::string const page = synod::adapters::detail::page_of(report, "<c>", 1, "");
+  std::string const page = synod::runtime::page_of(report, "<c>", 1, "");
   CHECK(page.find("<td>&lt;b&gt;") != std::string::npos);
   CHECK(page.find("<c>") == std::string::npos);
   CHECK(page.find("801 more") != std::string::npos);

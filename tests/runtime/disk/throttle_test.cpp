@@ -13,7 +13,7 @@ constexpr std::uint64_t mib = 1 << 20;
 /// stalls at `stalls_after`. Returns the logged MiB after `observed` seconds.
 std::uint64_t logged_mib(std::uint64_t seconds, std::uint64_t observed,
                          std::uint64_t stalls_after = 10'000) {
-  synod::detail::snapshot_throttle throttle{256 * mib};
+  synod::runtime::snapshot_throttle throttle{256 * mib};
   std::uint64_t logged = 96;
   for (std::uint64_t step = 0; step < 50 * observed; ++step) {
     synod::instant const now = synod::instant{} + synod::milliseconds(20 * step);

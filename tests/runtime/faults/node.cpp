@@ -117,7 +117,7 @@ void recover(synod::service_options const& options, std::string const& address) 
 
 /// What `synodctl recover` does if all other nodes are lost.
 void recover(synod::sharded_options const& options) {
-  namespace sharding = synod::detail::sharding;
+  namespace sharding = synod::runtime::sharding;
   synod::node_id const self{options.id};
   std::string why;
   auto const storage = synod::adapters::open_shared_log(

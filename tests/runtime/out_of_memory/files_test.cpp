@@ -13,7 +13,7 @@ namespace synod::test::out_of_memory {
 namespace {
 
 struct shared_log {
-  std::unique_ptr<synod::detail::sharding::group_storage> storage;
+  std::unique_ptr<runtime::sharding::group_storage> storage;
 
   std::string open(scratch_directory const& here) {
     std::string why;
@@ -25,7 +25,7 @@ struct shared_log {
   }
   auto& log() const { return storage->open(0, {1}); }
   bool sync() const {
-    std::vector<synod::detail::sharding::group_id> progressed;
+    std::vector<runtime::sharding::group_id> progressed;
     bool const is_done = storage->sync().code == errc::ok;
     storage->poll({}, progressed);
     return is_done;

@@ -28,7 +28,7 @@ struct scripted_disk : synod::memory_disk {
   std::uint64_t free = 1 << 20;
 };
 
-namespace node = synod::adapters::detail;
+namespace node = synod::runtime;
 
 /// Also stands in for its replica.
 struct scripted_member : synod::test::scripted_environment {
@@ -108,8 +108,8 @@ struct admission_rig {
   node::host_settings settings{{1}, {}, {}, 0, 0, 1000};
   node::group_table<scripted_member> groups{member};
   node::group_compactor<scripted_member> compactor{groups, UINT64_MAX};
-  synod::outstanding_calls own;
-  synod::outstanding_calls client;
+  synod::runtime::outstanding_calls own;
+  synod::runtime::outstanding_calls client;
   idle_driver driver;
   node::group_space<scripted_member> space{groups, member, settings, compactor, driver};
   node::command_admission<scripted_member> admission{member, space, own, 10};

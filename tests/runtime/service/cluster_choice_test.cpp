@@ -10,8 +10,8 @@
 
 namespace synod::test::choice {
 
-using adapters::detail::cluster_choice;
-using adapters::detail::cluster_identity;
+using runtime::cluster_choice;
+using runtime::cluster_identity;
 
 cluster_identity cluster(std::uint64_t id, std::uint64_t lineage, std::uint64_t restored = 0) {
   cluster_identity made{id, restored, 0, lineage, true};

@@ -17,7 +17,7 @@
 
 namespace {
 
-namespace parts = synod::adapters::detail;
+namespace parts = synod::runtime;
 
 TEST_CASE("an empty node joins only once the leader's probe is committed",
           "[joins_at_stale_commit]") {

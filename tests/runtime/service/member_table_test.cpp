@@ -16,7 +16,7 @@ namespace member_table_test {
 
 using namespace synod;
 using namespace synod::adapters;
-using namespace synod::adapters::detail;
+using namespace synod::runtime;
 
 /// Voters 1 and 2, and node 3 in the given role.
 membership group_with(std::optional<bool> third_votes) {
@@ -27,7 +27,7 @@ membership group_with(std::optional<bool> third_votes) {
     who.members.push_back({.node = {3}, .incoming = *third_votes, .learner = !*third_votes});
   return who;
 }
-node_list listed() { return {{{1}, {}}, {{2}, {}}, {{3}, {}}}; }
+synod::runtime::node_list listed() { return {{{1}, {}}, {{2}, {}}, {{3}, {}}}; }
 std::string next_text(std::string const& table, membership const& group,
                       std::optional<application> asks = {}) {
   std::span<application const> const all{asks ? &*asks : nullptr, asks ? 1U : 0U};

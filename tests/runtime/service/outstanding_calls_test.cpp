@@ -44,7 +44,8 @@ constexpr auto const& types = call_types<notebook, notebook::calls>;
 /// do, a first part.
 class bad_network {
  public:
-  bad_network(outstanding_calls& of, std::uint64_t seed) : calls_(of), random_(seed) {}
+  bad_network(synod::runtime::outstanding_calls& of, std::uint64_t seed)
+      : calls_(of), random_(seed) {}
 
   void propose(ticket id, payload entries) {
     is_late_ = random_.below(2) == 0;
@@ -135,7 +136,7 @@ class bad_network {
     answers_.push_back({id, what, {what.response.begin(), what.response.end()}});
   }
 
-  outstanding_calls& calls_;
+  synod::runtime::outstanding_calls& calls_;
   splitmix64 random_;
   machine::sessions<typed_machine<notebook>> machine_ =
       machine::sessions<typed_machine<notebook>>::make({64, 64, 64, seconds(600)}).value();
@@ -160,7 +161,7 @@ struct one_log {
   }
   void query(ticket, std::span<std::byte const>) {}
 
-  outstanding_calls* asks = nullptr;
+  synod::runtime::outstanding_calls* asks = nullptr;
   synod::machine::sessions<typed_machine<notebook>> machine;
   log_index last;
 };
@@ -192,7 +193,7 @@ struct caller {
     }
   }
 
-  outstanding_calls calls{seconds(3)};
+  synod::runtime::outstanding_calls calls{seconds(3)};
   std::vector<call_status> became;
   std::map<std::size_t, std::uint64_t> said;
   int waiting = 0;
@@ -374,8 +375,10 @@ TEST_CASE("the calls of an order take effect in it, whatever the network does",
   for (std::uint64_t seed = 0; seed < 60; ++seed) {
     INFO("seed " << seed);
     splitmix64 random{seed};
-    caller program{
-        outstanding_calls{seconds(3), milliseconds(10), {.window = 4, .pool_size = 6}}, {}, {}};
+    caller program{synod::runtime::outstanding_calls{
+                       seconds(3), milliseconds(10), {.window = 4, .pool_size = 6}},
+                   {},
+                   {}};
     bad_network log{program.calls, seed};
     log.keeps_prefixes = true;
     struct call {
@@ -468,7 +471,8 @@ TEST_CASE("what was sent behind a call that is given up does not come before a l
 
 TEST_CASE("an order goes on after a rest, in which some of its sessions have ended",
           "[sessions_rest_for_ever]") {
-  caller program{outstanding_calls{seconds(3), milliseconds(10), {2, 2, false}}, {}, {}};
+  caller program{
+      synod::runtime::outstanding_calls{seconds(3), milliseconds(10), {2, 2, false}}, {}, {}};
   bad_network log{program.calls, 1};
   log.is_good = true;
   instant now;
@@ -492,8 +496,9 @@ TEST_CASE("a caller whose log is founded anew shares no numbers with who gets it
   for (std::uint64_t seed = 1; seed <= 8; ++seed) {  // either may have the higher numbers
     caller before;
     caller after;
-    before.calls = outstanding_calls{seconds(3), milliseconds(100), {.seed = seed}};
-    after.calls = outstanding_calls{seconds(3), milliseconds(100), {.seed = seed + 8}};
+    before.calls = synod::runtime::outstanding_calls{seconds(3), milliseconds(100), {.seed = seed}};
+    after.calls =
+        synod::runtime::outstanding_calls{seconds(3), milliseconds(100), {.seed = seed + 8}};
     one_log log;
     std::uint64_t number = 0;
     auto const notes = [&](caller& who) {
@@ -515,7 +520,7 @@ TEST_CASE("a call with little time ends within its leeway, and those with more s
     void propose(ticket, payload) {}
     void query(ticket, std::span<std::byte const>) {}
   } nobody;
-  outstanding_calls calls;
+  synod::runtime::outstanding_calls calls;
   instant now;
   calls.send(nobody, now);
   std::array<std::byte, 1> const bytes{};
@@ -546,7 +551,7 @@ TEST_CASE("10,000 renewals take a few round trips", "[renewals_open_one_session]
 
     std::map<ticket, std::vector<std::byte>> sent;
   } link;
-  outstanding_calls renewals;
+  synod::runtime::outstanding_calls renewals;
   one_log log{&renewals, decltype(one_log::machine)::make({1024, 64, 64}).value(), {}};
   note const call;
   std::vector<std::byte> bytes(types[0].size(&call));

@@ -33,7 +33,7 @@ TEST_CASE("a protocol is proposed by the leader, once every reader of the log kn
   machine::sessions<machine::counter> state;
   std::vector<std::uint32_t> hellos(6, protocol_version + 1);
 
-  protocol_agreement agreement{{1}, seconds(1)};
+  synod::runtime::protocol_agreement agreement{{1}, seconds(1)};
   instant now;
   auto const due_after = [&](duration span) {
     now = now + span;

@@ -14,7 +14,7 @@
 #include "tests/support/catch.hpp"
 
 using namespace synod;
-namespace parts = synod::adapters::detail;
+namespace parts = synod::runtime;
 
 namespace {
 

@@ -12,24 +12,24 @@
 
 namespace synod::test {
 
-struct scripted_environment : adapters::detail::host_environment {
+struct scripted_environment : runtime::host_environment {
   explicit scripted_environment(any_log stored) : store(std::move(stored)) {}
   virtual ~scripted_environment() = default;
 
   bool is_up(node_id) const override { return true; }
   void request_turn() override {}
-  std::string prefix_of(adapters::detail::group_id) const override { return {}; }
-  void report(adapters::report_level, std::string_view line) override { events += line; }
-  adapters::detail::verdict_store verdicts_of(adapters::detail::group_id) override {
-    return adapters::detail::verdicts_in(store);
+  std::string prefix_of(runtime::group_id) const override { return {}; }
+  void report(runtime::report_level, std::string_view line) override { events += line; }
+  runtime::verdict_store verdicts_of(runtime::group_id) override {
+    return runtime::verdicts_in(store);
   }
-  void on_diverged(adapters::detail::group_id, adapters::detail::divergence_guard const&) override {
+  void on_diverged(runtime::group_id, runtime::divergence_guard const&) override {
     has_diverged = true;
   }
   std::optional<std::uint64_t> available_bytes() override { return store.available_bytes(); }
-  void publish(adapters::detail::space_report const&) override {}
+  void publish(runtime::space_report const&) override {}
 
-  static adapters::detail::group_id id() { return 0; }
+  static runtime::group_id id() { return 0; }
   any_log& log() { return store; }
   bool said(std::string const& text) const { return events.find(text) != std::string::npos; }
 

@@ -19,7 +19,7 @@ namespace {
 
 using namespace synod;
 using namespace synod::adapters;
-using namespace synod::adapters::detail;
+using namespace synod::runtime;
 using bytes = std::vector<std::byte>;
 
 /// A machine that cannot be saved, and the `sessions` around it.
@@ -76,7 +76,7 @@ struct cluster final : node_driver {
     static std::unique_ptr<state_hasher<number>> make_hasher() {
       return std::make_unique<scripted_hasher>();
     }
-    synod::detail::disk_state* disk = nullptr;
+    synod::runtime::disk_state* disk = nullptr;
     static void set_alarm(bool, instant) {}
     static node_id node_of(node_id member) { return member; }
     static std::optional<node_id> leader() { return node_id{1}; }

@@ -127,7 +127,7 @@ TEST_CASE("a backup starts over when a newer snapshot replaces what it reads") {
   splitmix64 draw(1);
   auto const bytes = test::framed_snapshot(draw, 100);
   for (std::uint64_t const index : {4u, 6u}) {  // first entries are lost, then a snapshot
-    adapters::detail::backup_source source{log, now, {}, "service"};
+    runtime::backup_source source{log, now, {}, "service"};
     log.keep_snapshot({{{index}, {1}}, test::three(), bytes.size()}, bytes);
     test::settle_on_disk(log);
     log.compact({index});

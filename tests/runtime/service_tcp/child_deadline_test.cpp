@@ -17,8 +17,8 @@
 namespace child_deadline_test {
 
 using namespace std::chrono_literals;
-using synod::adapters::snapshot_saver;
-using synod::adapters::detail::background_worker;
+using synod::runtime::background_worker;
+using synod::runtime::snapshot_saver;
 using synod::test::eventually;
 
 struct slow_machine {
@@ -50,7 +50,7 @@ bool is_saved(slow_machine const& machine) {
 }
 
 bool is_hashed(slow_machine const& machine) {
-  synod::adapters::detail::background_hasher<slow_machine> hasher;
+  synod::runtime::background_hasher<slow_machine> hasher;
   hasher.begin(machine);
   bool has_digest = false;
   CHECK(eventually([&] {

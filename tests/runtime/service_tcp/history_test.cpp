@@ -234,21 +234,21 @@ TEST_CASE("an unreadable history note stops the start") {
 
 TEST_CASE("the longest hello with the longest claim fits the limit of earlier protocols") {
   using namespace adapters;
-  adapters::detail::history_claim claim;
+  runtime::history_claim claim;
   claim.history.disks.resize(max_group_size);
   peer_hello hello;
   hello.from.cluster = hello.from.about = hello.from.founders = hello.from.agrees_by =
       std::string(max_peer_text, 'x');
   auto bytes = encode_claim(claim);
-  CHECK(peer_frame_bytes(bytes.size(), hello) <= max_hello_bytes);
-  CHECK(adapters::detail::decode_claim(bytes));
+  CHECK(synod::runtime::peer_frame_bytes(bytes.size(), hello) <= synod::runtime::max_hello_bytes);
+  CHECK(runtime::decode_claim(bytes));
   bytes.pop_back();
-  CHECK_FALSE(adapters::detail::decode_claim(bytes));
+  CHECK_FALSE(runtime::decode_claim(bytes));
 
   hello.from.agrees_by = "paxos";
   claim.history.disks.resize(max_service_nodes);
   claim.rule.emplace();
-  claim.platform.assign(adapters::detail::max_platform_bytes, 'x');
-  CHECK(peer_frame_bytes(encode_claim(claim).size(), hello) <=
-        adapters::detail::max_received_hello_bytes);
+  claim.platform.assign(runtime::max_platform_bytes, 'x');
+  CHECK(synod::runtime::peer_frame_bytes(encode_claim(claim).size(), hello) <=
+        runtime::max_received_hello_bytes);
 }

@@ -146,8 +146,7 @@ TEST_CASE("a frozen view is read no faster than the disk takes it",
           "[service][OP27][saves_faster_than_the_disk]") {
   boost::asio::io_context loop;
   slow_node node;
-  adapters::detail::large_snapshots<many_zeros, adapters::detail::thread_background> large{loop,
-                                                                                           {}};
+  runtime::large_snapshots<many_zeros, runtime::thread_background> large{loop, {}};
   REQUIRE(large.begin_snapshot(node, node));
   loop.run();
   REQUIRE(node.unwritten == 16);
@@ -168,8 +167,8 @@ TEMPLATE_TEST_CASE("a machine is saved at a lower priority, and the loop keeps i
     return of_saver = static_cast<std::int8_t>(bytes.back()), true;
   };
   boost::asio::io_context loop;
-  auto const saver = std::make_shared<adapters::snapshot_saver>(
-      loop, adapters::snapshot_saver::listener{part, [](bool) {}});
+  auto const saver = std::make_shared<runtime::snapshot_saver>(
+      loop, runtime::snapshot_saver::listener{part, [](bool) {}});
   saver->begin(TestType{});
   saver->read();
   loop.run();

@@ -334,7 +334,7 @@ TEST_CASE("one of three goes on alone where the other disks are lost, and gets o
 
 TEST_CASE("a plan for a service waits for the others to stop, and keeps the best log",
           "[service][nodes]") {
-  namespace plans = adapters::detail;
+  namespace plans = synod::runtime;
   test::scratch_directory disks;
   changing_service group;
   group.data = disks.log();
@@ -366,7 +366,7 @@ TEST_CASE("a plan for a service waits for the others to stop, and keeps the best
 }
 
 TEST_CASE("a plan prefers a committed entry to a later term", "[service][nodes]") {
-  namespace plans = adapters::detail;
+  namespace plans = synod::runtime;
   auto const report = [](std::uint64_t id, plans::term_end last, std::uint64_t commit) {
     return plans::survivor_report{"c", {id}, id, "", "0", 4, {{}, {1, 2}, last}, commit, 0, {}, ""};
   };
@@ -529,27 +529,28 @@ TEST_CASE("a disk is forgotten only where its node has left, and comes back with
   any_log log{std::make_shared<memory_disk>(1)};
   node_id const peer{2};
   log.put_note(incarnation_note(peer), "77");
-  CHECK_FALSE(adapters::note_arrival(log, peer, false));  // a newcomer whose connection broke
-  adapters::note_departure(log, peer);
-  CHECK_FALSE(adapters::note_arrival(log, peer, true));
-  CHECK_FALSE(adapters::note_arrival(log, peer, false));
-  adapters::note_departure(log, peer);
-  CHECK(adapters::noted_incarnation(log, peer) == 77u);
-  CHECK(adapters::note_arrival(log, peer, false));
-  CHECK_FALSE(adapters::noted_incarnation(log, peer));
+  CHECK_FALSE(runtime::note_arrival(log, peer, false));  // a newcomer whose connection broke
+  runtime::note_departure(log, peer);
+  CHECK_FALSE(runtime::note_arrival(log, peer, true));
+  CHECK_FALSE(runtime::note_arrival(log, peer, false));
+  runtime::note_departure(log, peer);
+  CHECK(runtime::noted_incarnation(log, peer) == 77u);
+  CHECK(runtime::note_arrival(log, peer, false));
+  CHECK_FALSE(runtime::noted_incarnation(log, peer));
 
-  adapters::note_departure(log, peer);  // and only then it is met
-  CHECK_FALSE(adapters::noted_incarnation(log, peer));
-  REQUIRE(adapters::note_incarnation(log, peer, 78).code == errc::ok);
-  CHECK(adapters::noted_incarnation(log, peer) == 78u);
-  CHECK(adapters::note_arrival(log, peer, false));
-  CHECK_FALSE(adapters::noted_incarnation(log, peer));
+  runtime::note_departure(log, peer);  // and only then it is met
+  CHECK_FALSE(runtime::noted_incarnation(log, peer));
+  REQUIRE(runtime::note_incarnation(log, peer, 78).code == errc::ok);
+  CHECK(runtime::noted_incarnation(log, peer) == 78u);
+  CHECK(runtime::note_arrival(log, peer, false));
+  CHECK_FALSE(runtime::noted_incarnation(log, peer));
 }
 
 TEST_CASE("a newcomer for whom the list has no room is told so", "[service][nodes]") {
-  adapters::node_list nodes;
+  runtime::node_list nodes;
   auto const add_node = [&](std::uint16_t id) {
-    return amend(nodes, adapters::peer_location{{id}, {std::string(240, 'h'), id}}, {})
+    return synod::runtime::amend(nodes, adapters::peer_location{{id}, {std::string(240, 'h'), id}},
+                                 {})
         .value_or("");
   };
   for (std::uint16_t id = 1; id <= 4; ++id) REQUIRE(add_node(id) == "");

@@ -79,7 +79,7 @@ TEST_CASE_METHOD(embedded, "control characters in options are escaped in errors 
   CHECK_THROWS_WITH(service<counter>(io, options),
                     "status: '\xc3\xa4\\x0a\\x1b[2J\\xc2\\x85': address: no ':PORT'");
 
-  adapters::node_reports const node{[&](auto, std::string_view event) { events = event; }};
+  runtime::node_reports const node{[&](auto, std::string_view event) { events = event; }};
   node.unreachable({2}, "a\nb");
   CHECK(reports("a\\x0ab"));
 }
@@ -87,9 +87,9 @@ TEST_CASE_METHOD(embedded, "control characters in options are escaped in errors 
 TEST_CASE("the snapshot child is unaffected by signals meant for its parent") {
   boost::asio::io_context io;
   bool is_complete = false;
-  auto const saver = std::make_shared<adapters::snapshot_saver>(
-      io, adapters::snapshot_saver::listener{[](auto, auto) { return true; },
-                                             [&](bool all) { is_complete = all; }});
+  auto const saver = std::make_shared<runtime::snapshot_saver>(
+      io, runtime::snapshot_saver::listener{[](auto, auto) { return true; },
+                                            [&](bool all) { is_complete = all; }});
   saver->begin(signalled_machine{});
   saver->read();
   io.run();

@@ -481,7 +481,7 @@ TEST_CASE("a client of another machine is refused, one of a later program is not
 }
 
 TEST_CASE("clients from outside: strangers are turned away, and nobody else notices") {
-  using adapters::frame_kind;
+  using runtime::frame_kind;
   three_banks const cluster;
   service_options o = cluster.options(1);
   o.peers = "1=127.0.0.1:0";
@@ -512,13 +512,13 @@ TEST_CASE("clients from outside: strangers are turned away, and nobody else noti
     who.say(noise);
     CHECK(closes(who));
   }
-  auto const hears = [&](peers::stranger& who, frame_kind expected) {
+  auto const hears = [&](peers::stranger& who, synod::runtime::frame_kind expected) {
     return peers::until(loop, [&] {
       who.is_closed();
       while (true) {
-        auto const next = adapters::scan_frame(who.heard, adapters::max_hello_bytes);
+        auto const next = runtime::scan_frame(who.heard, runtime::max_hello_bytes);
         if (!next || next->size == 0) return false;
-        frame_kind const kind = next->kind;
+        synod::runtime::frame_kind const kind = next->kind;
         who.heard.erase(who.heard.begin(),
                         who.heard.begin() + static_cast<std::ptrdiff_t>(next->size));
         if (kind == expected) return true;
@@ -528,13 +528,13 @@ TEST_CASE("clients from outside: strangers are turned away, and nobody else noti
   auto const hello = [&](peers::stranger& who) {
     adapters::peer_identity self;
     self.cluster = "synod";
-    who.say(frame_kind::hello, adapters::peer_hello{protocol_version, self, {}});
-    CHECK(hears(who, frame_kind::ready));
+    who.say(synod::runtime::frame_kind::hello, adapters::peer_hello{protocol_version, self, {}});
+    CHECK(hears(who, synod::runtime::frame_kind::ready));
   };
   auto const say = [&](peers::stranger& who, forwarded_request what,
                        std::vector<std::byte> const& beside) {
     adapters::byte_buffer out;
-    adapters::append_frame(out, frame_kind::forwarded, beside, what);
+    runtime::append_frame(out, synod::runtime::frame_kind::forwarded, beside, what);
     who.say(out.bytes());
   };
   forwarded_request proposal;
@@ -556,23 +556,23 @@ TEST_CASE("clients from outside: strangers are turned away, and nobody else noti
     std::vector<std::byte> const content(9, std::byte{1});
     frame_entry(content, junk.data());
     say(who, proposal, junk);
-    CHECK(hears(who, frame_kind::forwarded));
+    CHECK(hears(who, synod::runtime::frame_kind::forwarded));
     proposal.type = forwarded_type::query;
     say(who, proposal, junk);
-    CHECK(hears(who, frame_kind::forwarded));
+    CHECK(hears(who, synod::runtime::frame_kind::forwarded));
   }
   CHECK(asks.call(totals{})->transfers == 1);
   for (std::size_t const missing : {1u, 0u}) {  // a request is executed only when it is whole
     std::uint64_t const before = one.metrics().counters.commands;
     proposal.type = forwarded_type::propose;
     adapters::byte_buffer out;
-    adapters::append_frame(out, frame_kind::forwarded,
-                           machine::framed_command(machine::session_open{seconds(1)}), proposal);
+    runtime::append_frame(out, synod::runtime::frame_kind::forwarded,
+                          machine::framed_command(machine::session_open{seconds(1)}), proposal);
     {
       peers::stranger who{loop, port};
       hello(who);
       who.say(out.bytes().first(out.size() - missing));
-      if (missing == 0) CHECK(hears(who, frame_kind::forwarded));
+      if (missing == 0) CHECK(hears(who, synod::runtime::frame_kind::forwarded));
     }
     for (int i = 0; i < 2; ++i) CHECK(asks.call(totals{}).done());  // `metrics` lag by a turn
     CHECK(one.metrics().counters.commands == before + 1 - missing);

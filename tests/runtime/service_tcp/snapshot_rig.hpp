@@ -40,14 +40,14 @@ struct snapshot_rig {
     void on_answer(ticket, answer const&) noexcept {}
   };
   struct config : raft::with<option::storage<memory_log>> {};
-  using erased = synod::detail::any_typed_machine;
+  using erased = runtime::any_typed_machine;
   using node_type = replica<raft::core<config>, nowhere, erased, nowhere>;
 
   boost::asio::io_context loop;
   memory_log log;
   nowhere clients;
   std::optional<node_type> node;
-  adapters::detail::large_snapshots<erased, adapters::detail::thread_background> large;
+  runtime::large_snapshots<erased, runtime::thread_background> large;
 
   /// A snapshot is due after one command.
   template <class Table>

@@ -13,7 +13,7 @@
 
 namespace control_test {
 using namespace synod;
-using namespace synod::detail::sharding;
+using namespace synod::runtime::sharding;
 
 inline std::string entry_of(std::uint64_t id, unsigned zones = 0) {
   return std::to_string(id) + "=h:" + std::to_string(id) +

@@ -21,7 +21,7 @@
 
 namespace shard_test {
 
-namespace sharding = synod::detail::sharding;
+namespace sharding = synod::runtime::sharding;
 class fake_world;
 
 /// One client's connection, owned by its world.

@@ -14,11 +14,11 @@
 namespace groups_test {
 
 using namespace synod;
-using namespace synod::detail::sharding;
+using namespace synod::runtime::sharding;
 
 /// Keeps and echoes the last command. "lease" sets a deadline a minute ahead; "halt" halts.
-using adapters::detail::snapshot_target;
-using adapters::detail::space_report;
+using runtime::snapshot_target;
+using runtime::space_report;
 
 struct echo_state final : group_state {
   std::vector<std::byte> last;
@@ -61,10 +61,10 @@ struct echo_state final : group_state {
 };
 
 /// Nodes 1 to 3 have every group, and 1 is the preferred leader. Node 4 starts empty.
-class world final : adapters::detail::node_driver {
+class world final : runtime::node_driver {
  public:
   /// Finishes its job in the next `serve`, unless the world `holds_jobs`.
-  struct held_worker final : adapters::detail::snapshot_worker {
+  struct held_worker final : runtime::snapshot_worker {
     held_worker(world& in, snapshot_target<group_sessions>& of, group_sessions initial)
         : net(in), target(of), like(std::move(initial)) {}
 
@@ -229,8 +229,8 @@ class world final : adapters::detail::node_driver {
  private:
   std::uint64_t random_bits() override { return random_.below(UINT64_MAX); }
   void set_timer(std::optional<instant> due) override { due_ = due; }
-  std::shared_ptr<adapters::detail::peer_network> make_network(
-      adapters::peer_options const&, adapters::detail::link_events&) override {
+  std::shared_ptr<runtime::peer_network> make_network(adapters::peer_options const&,
+                                                      runtime::link_events&) override {
     return nullptr;
   }
   void later(std::function<void()> action) {
@@ -246,9 +246,9 @@ class world final : adapters::detail::node_driver {
   instant now_;
   std::optional<instant> due_;
   splitmix64 random_{1};
-  adapters::detail::alarm_queue node_{*this};
+  runtime::alarm_queue node_{*this};
   std::deque<std::pair<instant, std::function<void()>>> in_flight_;
-  adapters::detail::alarm_queue::alarm delivery_{node_, [this] { deliver(); }};
+  runtime::alarm_queue::alarm delivery_{node_, [this] { deliver(); }};
   std::deque<process> processes_;
 };
 

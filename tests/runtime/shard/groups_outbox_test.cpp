@@ -7,7 +7,7 @@
 
 namespace groups_outbox_test {
 
-namespace sharding = synod::detail::sharding;
+namespace sharding = synod::runtime::sharding;
 using groups_by_node = std::map<std::uint64_t, std::vector<sharding::group_id>>;
 
 inline sharding::group_message message_to(std::uint64_t node, sharding::group_id group) {

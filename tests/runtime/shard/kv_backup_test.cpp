@@ -175,7 +175,7 @@ TEST_CASE_METHOD(backed_up, "sharded restore: upgrades a state machine, but does
 }
 
 TEST_CASE_METHOD(backed_up, "sharded backup: a capture in a stored log still saves an image") {
-  namespace sharding = synod::detail::sharding;
+  namespace sharding = synod::runtime::sharding;
   constexpr std::uint64_t image = 7;
   sharding::runner_of(service).run(
       {{0, {{std::nullopt, false}}, sharding::action::capture, sharding::to_bytes(image)}}, {},

@@ -12,7 +12,7 @@ namespace kv_test {
 using namespace ::kv_test;  // the linter nests this file in another namespace
 namespace {
 
-namespace sharding = synod::detail::sharding;
+namespace sharding = synod::runtime::sharding;
 using synod::seconds;
 
 struct take_number {};

@@ -31,7 +31,7 @@ struct fake_store {
 
   /// A key of that shard.
   static std::string key(std::uint32_t shard, std::string name = "k") {
-    while (synod::detail::sharding::shard_of(name, shards) != shard) name += '+';
+    while (synod::runtime::sharding::shard_of(name, shards) != shard) name += '+';
     return name;
   }
   values contents() const { return values_of(db.scan(co::prefix(""))); }

@@ -20,7 +20,7 @@
 
 namespace load_test {
 
-namespace hosting = synod::adapters::detail;
+namespace hosting = synod::runtime;
 
 /// A process with calls of its own.
 class plain_process : public detail::node_sim::simulated_driver, private reply_handler {
@@ -50,7 +50,7 @@ class plain_process : public detail::node_sim::simulated_driver, private reply_h
  protected:
   virtual void serve() = 0;
 
-  outstanding_calls calls_;
+  synod::runtime::outstanding_calls calls_;
   hosting::alarm_queue::alarm alarm_{node_, [this] { turn(); }};
 
  private:
@@ -82,7 +82,7 @@ class plain_node final : public plain_process, hosting::group_observer, hosting:
             [](std::string const&, std::string const&) {}, this) {
     if (saves_in_background) snapshot_in_place_bytes = 1;
     clients_.port().set_max_bytes(options.max_client_bytes);
-    auto initial = group.make_machine(detail::any_typed_machine{typed_machine<busy_machine>{}});
+    auto initial = group.make_machine(runtime::any_typed_machine{typed_machine<busy_machine>{}});
     group.open(any_log{std::make_shared<memory_disk>(in.bits())});
     group.start(std::move(initial));
     (void)clients_.network().listen(hosting::read_address("clients", options.clients));
@@ -119,12 +119,12 @@ class plain_node final : public plain_process, hosting::group_observer, hosting:
   }
   void on_activity() noexcept override { turn(); }
   void on_failure(std::string const& why, failure_kind) override { sim_.fail(why); }
-  void report(adapters::report_level, std::string_view what) const override { events_(what); }
+  void report(runtime::report_level, std::string_view what) const override { events_(what); }
 
   std::function<void(std::string_view)> events_;
 
  public:
-  hosting::replica_group<detail::any_typed_machine, raft::core<raft_on_any_log>,
+  hosting::replica_group<runtime::any_typed_machine, raft::core<raft_on_any_log>,
                          detail::node_sim::simulated_member>
       group;
 

@@ -20,7 +20,7 @@
 
 namespace load_test {
 
-namespace sharding = synod::detail::sharding;
+namespace sharding = synod::runtime::sharding;
 
 class sharded_nodes final : public cluster {
  public:

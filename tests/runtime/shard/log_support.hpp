@@ -8,7 +8,7 @@
 
 namespace synod::test::shared_log {
 
-namespace sharding = synod::detail::sharding;
+namespace sharding = synod::runtime::sharding;
 using sharding::byte_view;
 using sharding::group_id;
 using sharding::group_log;

@@ -10,8 +10,8 @@
 // NOLINTBEGIN(bugprone-chained-comparison): Catch2's assertions expand to one
 namespace {
 
-using synod::adapters::detail::fitted_to_memory;
-using plan = synod::adapters::detail::memory_plan;
+using synod::runtime::fitted_to_memory;
+using plan = synod::runtime::memory_plan;
 
 std::string fitting_error(auto const& options) {
   try {

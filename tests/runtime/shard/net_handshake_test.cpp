@@ -236,7 +236,7 @@ TEST_CASE("mesh: a member that a new cluster omits stops it, but only at first",
   }
   rig.start({1});  // a restart does not end the probation
   bool const is_late = GENERATE(false, true);
-  if (is_late) rig.world.pass(adapters::detail::bootstrap_probation);
+  if (is_late) rig.world.pass(runtime::bootstrap_probation);
   rig.start({3});
   CHECK(rig.has_failed(1, "the data of an earlier cluster") == (is_alone || !is_late));
   CHECK(!rig.has_failed(3));
@@ -250,7 +250,7 @@ TEST_CASE("mesh: a new initial node listens for an earlier cluster before it ser
   rig.hosts[1].options.bootstrap = bootstrap_policy::all;
   for (int start = 0; start < 2; ++start) {
     rig.start({1}, seconds(1));
-    CHECK(rig.network(1).unready() == adapters::detail::listening_text);
+    CHECK(rig.network(1).unready() == runtime::listening_text);
   }
   rig.world.pass(seconds(1));
   CHECK(rig.network(1).unready().empty());

@@ -22,7 +22,7 @@
 namespace net_test {
 
 using namespace synod;
-using namespace synod::detail::sharding;
+using namespace synod::runtime::sharding;
 using test::await_flag;
 using test::flag_board;
 using test::raise_flag;

@@ -20,8 +20,8 @@
 // NOLINTBEGIN(bugprone-chained-comparison): Catch2's assertions expand to one
 namespace {
 
-namespace sharding = synod::detail::sharding;
-using synod::detail::any_typed_machine;
+namespace sharding = synod::runtime::sharding;
+using synod::runtime::any_typed_machine;
 using synod::test::stored_snapshot;
 using bank_with_part = upgrade_test::v1::bank;
 
@@ -76,7 +76,7 @@ void check_streaming(Sessions state) {
 
   std::vector<std::byte> const expected = synod::snapshot_of(state);
   std::vector<std::byte> streamed;
-  synod::adapters::detail::saved_view<Sessions const&> view{state};
+  synod::runtime::saved_view<Sessions const&> view{state};
   synod::stream_snapshot(view, [&](std::span<std::byte const> chunk, std::uint64_t total) {
     CHECK(chunk.size() <= 65'536);
     CHECK(total == expected.size());

@@ -8,7 +8,7 @@
 
 // NOLINTBEGIN(bugprone-chained-comparison): Catch2's assertions expand to one
 TEST_CASE("a recovery lists a transaction that an intact decider can still commit") {
-  namespace sharding = synod::detail::sharding;
+  namespace sharding = synod::runtime::sharding;
   bool const is_aborted = GENERATE(false, true);
   bool const is_other_lost = GENERATE(false, true);
   sharding::replica_report decider{.has_all_transactions = true};
@@ -30,7 +30,7 @@ TEST_CASE("a recovery lists a transaction that an intact decider can still commi
 }
 
 TEST_CASE("a recovery lists a transaction whose prepare has not reached its intact decider") {
-  namespace sharding = synod::detail::sharding;
+  namespace sharding = synod::runtime::sharding;
   sharding::replica_report const decider{.has_all_transactions = true};
   sharding::replica_report writer{.has_all_transactions = true};
   writer.transactions.push_back({.id = {1, 2}, .decider = 0, .keys = {"bob"}});

@@ -11,7 +11,7 @@
 
 namespace txn_test {
 
-namespace sh = synod::detail::sharding;
+namespace sh = synod::runtime::sharding;
 using banking::balance_of, banking::credit, banking::debit, banking::deposit, banking::total;
 using shard_test::fake_world;
 using synod::call_status, synod::milliseconds, synod::on, synod::seconds;

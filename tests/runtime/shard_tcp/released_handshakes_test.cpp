@@ -39,9 +39,9 @@ struct sharded_store_service {
 };
 using sharded_checks = released::handshake_checks<sharded_store_service>;
 
-namespace mesh = synod::detail::sharding;
+namespace mesh = synod::runtime::sharding;
 using released::frame_socket;
-using synod::adapters::frame_kind;
+using synod::runtime::frame_kind;
 
 std::string frame_of(frame_kind kind, auto const&... values) {
   std::string whole(synod::frame_overhead, '\0');

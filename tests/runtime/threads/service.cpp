@@ -124,7 +124,8 @@ void bad_clients() {
   boost::asio::ip::tcp::socket half{loop};
   half.connect({boost::asio::ip::address_v4::loopback(), port});
   synod::adapters::byte_buffer frame;
-  append_frame(frame, synod::adapters::frame_kind::hello, {}, synod::adapters::peer_hello{});
+  synod::runtime::append_frame(frame, synod::runtime::frame_kind::hello, {},
+                               synod::adapters::peer_hello{});
   half.write_some(boost::asio::buffer(frame.bytes().data(), frame.size() / 2));
   check(outside.call(transfer{0, 1, 5}).done());
   half.close();

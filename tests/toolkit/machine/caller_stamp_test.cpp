@@ -67,8 +67,8 @@ TEST_CASE("an adapted command keeps its stamp") {
   auto const unchanged = [](std::span<std::byte const>) { return bytes{}; };
   auto const doubled = [](std::span<std::byte const>) { return add(2); };
   bytes const stamped = framed(request({1}, 1, 1, add(1)), 7);
-  CHECK(synod::detail::adapted_entries({stamped, 1}, unchanged).empty());
-  CHECK(synod::detail::adapted_entries({stamped, 1}, doubled) ==
+  CHECK(synod::runtime::adapted_entries({stamped, 1}, unchanged).empty());
+  CHECK(synod::runtime::adapted_entries({stamped, 1}, doubled) ==
         framed(request({1}, 1, 1, add(2)), 7));
 }
 

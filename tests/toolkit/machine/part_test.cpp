@@ -133,7 +133,7 @@ TEST_CASE("what is new in a part, and a new part, wait for all nodes", "[part]")
 TEST_CASE("a newcomer must know what is in force of every part", "[part][OP31]") {
   typed_machine<only_a_part_is_new> state;
   auto const admits = [&](auto const& program) {
-    return detail::check_required_versions(program, detail::required_versions(state)).code ==
+    return runtime::check_required_versions(program, runtime::required_versions(state)).code ==
            errc::ok;
   };
   CHECK(admits(older{}));
@@ -189,9 +189,9 @@ TEST_CASE("a leader raises the version where only a part is new", "[part][OP31]"
     synod::leadership leadership() const { return {{}, {}, true}; }
   };
   typed_machine<only_a_part_is_new> state;
-  version_announcer announcer{{1}, {}};
+  synod::runtime::version_announcer announcer{{1}, {}};
   auto const raises = [&] {
-    outstanding_calls calls;
+    synod::runtime::outstanding_calls calls;
     return !announcer.due(leader{}, state, std::array{node_version{{2}, {}}}, calls, {}).empty();
   };
   REQUIRE(executes(state, older::announcement({2}, {{1}, {2}})));

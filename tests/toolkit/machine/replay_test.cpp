@@ -66,7 +66,7 @@ bytes announcement() {
 }
 
 struct test_node {
-  using sessions = synod::machine::sessions<detail::any_typed_machine>;
+  using sessions = synod::machine::sessions<synod::runtime::any_typed_machine>;
 
   template <class Machine>
   test_node(Machine initial, bytes const& version)
@@ -78,9 +78,9 @@ struct test_node {
 
   /// What the node would log.
   bytes admit(bytes const& call) const {
-    detail::call_catalog const calls{state.inner().types()};
+    synod::runtime::call_catalog const calls{state.inner().types()};
     bytes const adapted =
-        detail::call_adapter<detail::any_typed_machine>{calls, state.inner()}(call);
+        synod::runtime::call_adapter<synod::runtime::any_typed_machine>{calls, state.inner()}(call);
     return adapted.empty() ? call : adapted;
   }
   bytes apply(bytes const& call) {
@@ -125,9 +125,9 @@ TEST_CASE("a node logs the members that a caller has left out") {
 TEST_CASE("a call that outgrows the limit when it is completed is rejected") {
   test_node node{newer{}, announcement<newer>()};
   bytes const call = encoded<older>(old_pay{});
-  detail::call_catalog const calls{node.state.inner().types()};
-  detail::call_adapter<detail::any_typed_machine> const adapt{calls, node.state.inner(),
-                                                              call.size()};
+  synod::runtime::call_catalog const calls{node.state.inner().types()};
+  synod::runtime::call_adapter<synod::runtime::any_typed_machine> const adapt{
+      calls, node.state.inner(), call.size()};
   CHECK(node.status_of(adapt(call)) == call_status::not_understood);
 }
 

@@ -30,7 +30,7 @@ struct slow_group {
     memory_log log;
     std::vector<test::sent> out;
     std::optional<node_type> node;
-    adapters::detail::catch_up_watch watch;
+    runtime::catch_up_watch watch;
   };
   test::client clients;
   std::array<host, 3> hosts;

@@ -22,7 +22,7 @@
 #include "synod/runtime/asio/loopback_check.hpp"
 #include "synod/runtime/asio/node_runner.hpp"
 #include "synod/runtime/plain/peer_table.hpp"
-#include "synod/runtime/wire/peer_hooks.hpp"
+#include "synod/wire/detail/peer_hooks.hpp"
 #include "synod/wire/peer_address.hpp"
 #include "synod/wire/peer_handler.hpp"
 #include "synod/wire/peer_hello.hpp"
@@ -38,7 +38,7 @@ class asio_transport {
   static_assert(sizeof(synod::detail::hook_report<
                        synod::detail::missing_peer_hook<Handler, Message>(), Handler>) != 0);
 
-  using hub = detail::peer_table<Message, Handler>;
+  using hub = runtime::peer_table<Message, Handler>;
 
  public:
   /// `nodes` are all nodes of the cluster with their addresses; the entry of this node itself is
@@ -55,7 +55,7 @@ class asio_transport {
                      self.cluster.size() <= max_peer_text && self.about.size() <= max_peer_text &&
                          self.founders.size() <= max_peer_text,
                      "asio_transport: a name exceeds 64 characters");
-    runner_ = std::make_shared<detail::node_runner>(loop);
+    runner_ = std::make_shared<runtime::node_runner>(loop);
     hub_ = std::make_shared<hub>(runner_->node(), self, chosen, nodes, handler);
   }
   asio_transport(asio_transport&&) noexcept = default;
@@ -65,7 +65,7 @@ class asio_transport {
     hub_->stop();
     // A handler may destroy the transport while the table is calling it.
     if (runner_->loop().get_executor().running_in_this_thread()) {
-      detail::post_to(runner_->loop(), [kept = std::pair{runner_, hub_}] {});
+      runtime::post_to(runner_->loop(), [kept = std::pair{runner_, hub_}] {});
     }
   }
 
@@ -74,8 +74,8 @@ class asio_transport {
   /// `peer_options::trusts_network`.
   [[nodiscard]] std::optional<std::string> listen(peer_address const& at) {
     if (hub_->options().encryption == nullptr && !hub_->options().trusts_network &&
-        !detail::is_loopback(runner_->loop(), at))
-      return detail::open_listener_text(at, "`encryption`");
+        !runtime::is_loopback(runner_->loop(), at))
+      return runtime::open_listener_text(at, "`encryption`");
     return synod::detail::error_text(hub_->listen(at));
   }
   /// The port that is listened on.
@@ -136,7 +136,7 @@ class asio_transport {
   static_assert(transport<endpoint, Message> && forwards_requests<endpoint>);
 
  private:
-  std::shared_ptr<detail::node_runner> runner_;
+  std::shared_ptr<runtime::node_runner> runner_;
   std::shared_ptr<hub> hub_;
 };
 

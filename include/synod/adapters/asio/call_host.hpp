@@ -67,7 +67,7 @@ class loop_caller {
 /// (`propose`, `query`), and drives it by `turn` after everything that happens in the loop.
 /// Listeners are told in a turn of the loop of their own: they may do anything, also end the host.
 class call_host : public synod::detail::call_target,
-                  public detail::loop_host,
+                  public runtime::loop_host,
                   public std::enable_shared_from_this<call_host> {
  public:
   // --- from any thread ---
@@ -115,17 +115,17 @@ class call_host : public synod::detail::call_target,
   /// Before a `stop` that cannot wait: sends the revocations once.
   void revoke_leases_now() override {
     if (is_stopped_ || is_in_caller_) return;
-    loop_host::revoke_leases_now();
+    runtime::loop_host::revoke_leases_now();
     if (scheduler_->is_stop_delayed()) turn();
   }
 
  protected:
   call_host(boost::asio::io_context& loop, std::span<synod::detail::call_type const> types,
-            call_limits const& chosen, std::function<void(std::string_view)> events);
+            runtime::call_limits const& chosen, std::function<void(std::string_view)> events);
   ~call_host() = default;
 
   /// Commands of a session keep it open for so long.
-  static constexpr duration session_timeout = detail::call_session_timeout;
+  static constexpr duration session_timeout = runtime::call_session_timeout;
 
   static std::optional<instant> earlier(std::optional<instant> a, std::optional<instant> b) {
     return !a || (b && *b < *a) ? b : a;
@@ -141,12 +141,12 @@ class call_host : public synod::detail::call_target,
     to.call_latency.add(call_latency_);
     to.overload_rejections += router_.overload_rejections();
   }
-  outstanding_calls calls_;
+  runtime::outstanding_calls calls_;
 
  private:
   static constexpr int max_rounds = 8;  // of one turn
 
-  std::weak_ptr<loop_host> weak_loop_host() final { return weak_from_this(); }
+  std::weak_ptr<runtime::loop_host> weak_loop_host() final { return weak_from_this(); }
   void end_calls_and_timers() final { end_calls(); }
   void end_calls();
   void pass_to_router(synod::detail::untyped_call const& call,
@@ -162,7 +162,7 @@ class call_host : public synod::detail::call_target,
 
   // --- what became of calls ---
 
-  struct sole_route final : detail::call_router::route {
+  struct sole_route final : runtime::call_router::route {
     explicit sole_route(call_host& of);
     ~sole_route();
 
@@ -188,7 +188,7 @@ class call_host : public synod::detail::call_target,
   void arm(std::optional<instant> due);
 
   std::span<synod::detail::call_type const> types_;
-  detail::call_router router_;
+  runtime::call_router router_;
   sole_route route_{*this};
 
   std::atomic<std::uint64_t> orders_{0};

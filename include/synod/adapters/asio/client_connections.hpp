@@ -35,24 +35,24 @@
 namespace synod::inline SYNOD_ABI::adapters {
 
 /// The limits of a connection between a client and a service, on both sides.
-inline peer_options client_link_options() noexcept { return detail::client_limits(); }
+inline peer_options client_link_options() noexcept { return runtime::client_limits(); }
 
 /// Listens for clients, and brings their requests to the node. Bytes that are no request close the
 /// connection they came on, and change nothing else.
 class client_connections : public std::enable_shared_from_this<client_connections> {
  public:
-  using connection = detail::peer_connection<client_connections>;
+  using connection = runtime::peer_connection<client_connections>;
   static constexpr std::size_t max_connections = 4096;
 
   /// `refused(who, why)` hears of those who do not speak as clients do, each minute once.
   client_connections(boost::asio::io_context& loop, call_host& node, std::string cluster,
-                     client_calls known, encryption* tls,
+                     runtime::client_calls known, encryption* tls,
                      std::function<void(std::string const&, std::string const&)> refused,
                      std::size_t max_clients = max_connections,
-                     detail::query_holder* holder = nullptr)
+                     runtime::query_holder* holder = nullptr)
       : tls_(tls),
-        runner_(std::make_shared<detail::node_runner>(loop)),
-        table_(runner_->node(), detail::client_limits(&tls_), node, std::move(cluster),
+        runner_(std::make_shared<runtime::node_runner>(loop)),
+        table_(runner_->node(), runtime::client_limits(&tls_), node, std::move(cluster),
                std::move(known), max_clients, std::move(refused), holder) {}
 
   /// As of `asio_transport::listen`.
@@ -62,11 +62,11 @@ class client_connections : public std::enable_shared_from_this<client_connection
   std::uint16_t port() { return tcp().port(); }
   void begin() { table_.network().start_accepting(); }
   void stop() { table_.stop(); }
-  detail::client_table<call_host>& table() noexcept { return table_; }
-  detail::client_table<call_host> const& table() const noexcept { return table_; }
+  runtime::client_table<call_host>& table() noexcept { return table_; }
+  runtime::client_table<call_host> const& table() const noexcept { return table_; }
 
   /// Whether a request of a client bears this number, not one of the node's own.
-  static constexpr bool owns(ticket id) noexcept { return detail::is_client_ticket(id); }
+  static constexpr bool owns(ticket id) noexcept { return runtime::is_client_ticket(id); }
   void on_answer(ticket id, answer const& what) { table_.on_answer(id, what); }
 
   /// As if this object had accepted the socket, or failed to.
@@ -74,11 +74,11 @@ class client_connections : public std::enable_shared_from_this<client_connection
   void on_accept_failed(std::string const& why) { tcp().on_accept_failed(why); }
 
  private:
-  detail::tcp_network& tcp() { return static_cast<detail::tcp_network&>(table_.network()); }
+  runtime::tcp_network& tcp() { return static_cast<runtime::tcp_network&>(table_.network()); }
 
-  detail::client_port_encryption tls_;
-  std::shared_ptr<detail::node_runner> runner_;
-  detail::client_table<call_host> table_;
+  runtime::client_port_encryption tls_;
+  std::shared_ptr<runtime::node_runner> runner_;
+  runtime::client_table<call_host> table_;
 };
 
 }  // namespace synod::inline SYNOD_ABI::adapters

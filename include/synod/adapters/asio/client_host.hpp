@@ -42,17 +42,17 @@ namespace synod::inline SYNOD_ABI::adapters {
 class client_host final : public call_host {
  public:
   client_host(boost::asio::io_context& loop, std::span<synod::detail::call_type const> types,
-              client_calls const& told, client_options const& chosen,
+              runtime::client_calls const& told, client_options const& chosen,
               std::function<void()> on_sharded = {}, synod::detail::program_types described = {})
       : call_host(loop, types,
                   {.timeout = chosen.call_timeout,
                    .max_calls = chosen.max_calls,
                    .sessions = {.seed = random_bits()}},
                   chosen.events),
-        tls_(detail::open(chosen.tls, false, event_sink())),
-        runner_(std::make_shared<detail::node_runner>(loop)),
+        tls_(runtime::open(chosen.tls, false, event_sink())),
+        runner_(std::make_shared<runtime::node_runner>(loop)),
         client_(runner_->node(), calls_,
-                {detail::check(chosen), chosen.cluster, told, tls_.get(), event_sink(),
+                {runtime::check(chosen), chosen.cluster, told, tls_.get(), event_sink(),
                  [this] { turn(); }, std::move(on_sharded), described}) {
     scheduler_->cut_off = client_.cut_off();
   }
@@ -78,19 +78,20 @@ class client_host final : public call_host {
   }
 
  private:
-  detail::tcp_network& tcp() { return static_cast<detail::tcp_network&>(client_.network()); }
+  runtime::tcp_network& tcp() { return static_cast<runtime::tcp_network&>(client_.network()); }
   void serve(instant at) noexcept override { client_.serve(at); }
   void end() noexcept override { client_.stop(); }
 
   std::shared_ptr<encryption> tls_;
-  std::shared_ptr<detail::node_runner> runner_;
-  detail::service_client client_;
+  std::shared_ptr<runtime::node_runner> runner_;
+  runtime::service_client client_;
 };
 
 template <class Host>
 std::shared_ptr<call_host> start_client(boost::asio::io_context& loop,
                                         std::span<synod::detail::call_type const> types,
-                                        client_calls const& told, client_options const& options,
+                                        runtime::client_calls const& told,
+                                        client_options const& options,
                                         synod::detail::program_types described) {
   auto host = std::make_shared<Host>(loop, types, told, options, nullptr, described);
   host->start();

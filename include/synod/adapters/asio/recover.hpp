@@ -29,39 +29,39 @@ namespace detail {
 
 /// Calls `use(survivor_log&, any_log&)`, which returns a `maybe_error`.
 void with_survivor_log(service_options const& options, auto const& use) {
-  (void)adapters::detail::check(options);
+  (void)runtime::check(options);
   char const* const option = options.open_log ? "open_log" : "data";
   if (std::error_code unknown;
       !options.open_log && !std::filesystem::is_directory(options.data, unknown))
-    adapters::detail::refuse(option, "there is no such directory", failure_kind::data);
+    runtime::refuse(option, "there is no such directory", failure_kind::data);
   log_opening const by{options.cluster, {options.id}, adapters::random_bits(), [] {}};
   std::string why;
   any_log log =
       options.open_log ? options.open_log(by, why) : adapters::open_data(options.data, by, why);
-  if (!log) adapters::detail::refuse(option, why, failure_kind::data);
-  adapters::detail::survivor_log survivor{log, options.cluster, by.node};
+  if (!log) runtime::refuse(option, why, failure_kind::data);
+  runtime::survivor_log survivor{log, options.cluster, by.node};
   if (auto const wrong = use(survivor, log))
-    adapters::detail::refuse(option, wrong->what(), failure_kind::data);
+    runtime::refuse(option, wrong->what(), failure_kind::data);
 }
 
 }  // namespace detail
 
 /// Writes the node's report to `path`, for `synodctl recover plan`.
 inline void collect_recovery_report(service_options const& options, std::string const& path) {
-  adapters::detail::survivor_report report;
+  runtime::survivor_report report;
   detail::with_survivor_log(options,
                             [&](auto& survivor, any_log&) { return survivor.collect(report); });
   detail::merge_node_lists(report.addresses, options.peers);
-  adapters::detail::write_recovery_file(path, report);
+  runtime::write_recovery_file(path, report);
 }
 
 /// Stores the plan in `path`, which the node follows at its next start. On the node that continues,
 /// it fails while another node of the cluster runs.
 inline void apply_recovery_plan(service_options const& options, std::string const& path) {
-  auto const plan = adapters::detail::read_recovery_file<adapters::detail::survivor_plan>(path);
+  auto const plan = runtime::read_recovery_file<runtime::survivor_plan>(path);
   detail::with_survivor_log(options, [&](auto& survivor, any_log& log) {
     return survivor.apply(plan, [&](std::string const& addresses) {
-      return adapters::detail::check_that_none_runs(
+      return runtime::check_that_none_runs(
           options.cluster, log.note(protocol_note).value_or("raft"), addresses, &options);
     });
   });

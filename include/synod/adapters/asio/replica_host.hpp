@@ -35,15 +35,15 @@ namespace synod::inline SYNOD_ABI::adapters {
 /// member functions) on an Asio loop, with TLS and with snapshots and state hashes in the
 /// background.
 template <class Machine, class Owner, log_protocol Core = raft::core<raft_on_any_log>>
-class replica_host : private detail::runner_owner,
-                     public detail::cluster_member<Machine, Owner, Core> {
-  using member = detail::cluster_member<Machine, Owner, Core>;
+class replica_host : private runtime::runner_owner,
+                     public runtime::cluster_member<Machine, Owner, Core> {
+  using member = runtime::cluster_member<Machine, Owner, Core>;
   using member::options_;
 
  public:
   /// The loop and the owner outlive it.
-  replica_host(boost::asio::io_context& loop, replica_host_options chosen, Owner& owner)
-      : runner_owner(loop), member(runner->node(), std::move(chosen), owner) {}
+  replica_host(boost::asio::io_context& loop, runtime::replica_host_options chosen, Owner& owner)
+      : runtime::runner_owner(loop), member(runner->node(), std::move(chosen), owner) {}
   /// The log's thread calls `wake` until the log is closed.
   ~replica_host() override { this->close(); }
 
@@ -53,9 +53,9 @@ class replica_host : private detail::runner_owner,
       limit = std::min(limit, in_place_bytes);
       like_.emplace(initial);
     }
-    if (auto* const disk = synod::detail::disk_of(initial)) {
+    if (auto* const disk = runtime::disk_of(initial)) {
       {
-        detail::blocked_signals const inherited;
+        runtime::blocked_signals const inherited;
         disk->open([this] { wake(); }, {});
       }
       if (error const why = disk->drain(); why.code != errc::ok) return why;
@@ -66,7 +66,7 @@ class replica_host : private detail::runner_owner,
   /// From any thread: the log has got on.
   void wake() noexcept {
     if (is_woken_.exchange(true)) return;
-    detail::post_to(runner->loop(), [this, here = std::weak_ptr(runner)] {
+    runtime::post_to(runner->loop(), [this, here = std::weak_ptr(runner)] {
       if (here.expired()) return;
       is_woken_ = false;
       this->poll();
@@ -95,20 +95,20 @@ class replica_host : private detail::runner_owner,
   /// begin.
   static constexpr std::uint64_t in_place_bytes = freezable<Machine> ? 128 << 10 : 4 << 20;
 
-  std::unique_ptr<detail::state_hasher<typename member::state_type>> make_hasher() override {
-    return std::make_unique<detail::background_hasher<typename member::state_type>>();
+  std::unique_ptr<runtime::state_hasher<typename member::state_type>> make_hasher() override {
+    return std::make_unique<runtime::background_hasher<typename member::state_type>>();
   }
-  std::unique_ptr<detail::snapshot_worker> make_worker(
-      [[maybe_unused]] detail::snapshot_target<Machine>& target) override {
+  std::unique_ptr<runtime::snapshot_worker> make_worker(
+      [[maybe_unused]] runtime::snapshot_target<Machine>& target) override {
     if constexpr (member::takes_snapshots) {
       if (!like_) return nullptr;
-      return std::make_unique<detail::background_snapshots<Machine, detail::thread_background>>(
+      return std::make_unique<runtime::background_snapshots<Machine, runtime::thread_background>>(
           runner->loop(), target, *std::exchange(like_, std::nullopt));
     }
     return nullptr;
   }
 
-  detail::certificate_watch certificates_{runner->node(), options_.tls.get()};
+  runtime::certificate_watch certificates_{runner->node(), options_.tls.get()};
   std::atomic<bool> is_woken_{false};
   std::optional<Machine> like_;  // the initial machine, for the worker
 };

@@ -25,11 +25,11 @@
 namespace synod::inline SYNOD_ABI::adapters {
 
 /// `make(loop)` gives the host, a std::shared_ptr, and may throw.
-class running_host : public detail::host_runner {
+class running_host : public runtime::host_runner {
  public:
-  using host_runner::host_runner;
+  using runtime::host_runner::host_runner;
 
-  call_host& host() const noexcept { return static_cast<call_host&>(host_runner::host()); }
+  call_host& host() const noexcept { return static_cast<call_host&>(runtime::host_runner::host()); }
 };
 
 }  // namespace synod::inline SYNOD_ABI::adapters

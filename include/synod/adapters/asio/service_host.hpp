@@ -54,9 +54,9 @@ namespace synod::inline SYNOD_ABI::adapters {
 /// `Machine` works on bytes; `Core` is any log protocol on `any_log`.
 template <class Machine, class Core>
 class service_host final : public service_node<Machine>,
-                           private detail::group_observer,
-                           private detail::query_holder,
-                           private detail::status_source {
+                           private runtime::group_observer,
+                           private runtime::query_holder,
+                           private runtime::status_source {
   using call_host::calls_;
   using call_host::loop_;
 
@@ -65,12 +65,12 @@ class service_host final : public service_node<Machine>,
                service_options const& options, service_tuning const& tuning)
       : service_node<Machine>(loop, types,
                               {options.call_timeout, options.max_calls, tuning.max_call_bytes,
-                               detail::memory_plan{options.memory_bytes}.lowered(
-                                   tuning.max_waiting_bytes, detail::memory_plan::waiting_calls),
+                               runtime::memory_plan{options.memory_bytes}.lowered(
+                                   tuning.max_waiting_bytes, runtime::memory_plan::waiting_calls),
                                tuning.sessions},
                               options.events),
         types_(types),
-        options_(detail::fitted_to_memory(options)),
+        options_(runtime::fitted_to_memory(options)),
         tuning_(tuning),
         shell_(loop, options,
                [this](std::string_view event) {
@@ -84,12 +84,12 @@ class service_host final : public service_node<Machine>,
   /// Opens the log and takes part. Throws `service_error`.
   void start(Machine initial) {
     auto machine = group_.make_machine(std::move(initial));
-    if (!options_.open_log) detail::require_data(options_.data);
+    if (!options_.open_log) runtime::require_data(options_.data);
     if (SYNOD_MUTANT(founds_before_listening, true, false))
       shell_.probe(node_.listen_address(), group_.listen_option());
-    std::optional<detail::startup_pages> early_pages;
-    if (synod::detail::disk_of(machine) != nullptr && !options_.status.empty())
-      early_pages.emplace(detail::read_address("status", options_.status));
+    std::optional<runtime::startup_pages> early_pages;
+    if (runtime::disk_of(machine) != nullptr && !options_.status.empty())
+      early_pages.emplace(runtime::read_address("status", options_.status));
     open_log();
     group_.start(std::move(machine));
     if (!options_.clients.empty()) listen_for_clients();
@@ -134,7 +134,7 @@ class service_host final : public service_node<Machine>,
     return !shell_.tls() || shell_.tls()->reload_certificates();
   }
 
-  detail::client_port* synod_client_port() override {
+  runtime::client_port* synod_client_port() override {
     return clients_ ? &clients_->table().port() : nullptr;
   }
 
@@ -147,7 +147,7 @@ class service_host final : public service_node<Machine>,
   }
 
  private:
-  using group = detail::replica_group<Machine, Core, replica_host>;
+  using group = runtime::replica_group<Machine, Core, replica_host>;
 
   void propose_in(flow_id flow, ticket id, payload entries) noexcept override {
     group_.propose_for_client(id, entries, flow);
@@ -159,17 +159,17 @@ class service_host final : public service_node<Machine>,
                       log_index min_index) noexcept override {
     node_.query_stale(id, query, min_index, flow);
   }
-  detail::cluster_identity identity() const override { return detail::identity_of(node_); }
+  runtime::cluster_identity identity() const override { return runtime::identity_of(node_); }
   void cancel_query(ticket id) noexcept override { node_.cancel_query(id); }
-  synod::detail::call_catalog const* catalog() const noexcept override { return &node_.calls; }
+  runtime::call_catalog const* catalog() const noexcept override { return &node_.calls; }
   void read_barrier(ticket id) noexcept override { node_.read_barrier(id); }
   void on_activity() noexcept override { this->turn(); }
   void on_failure(std::string const& why, failure_kind kind) override { this->fail(why, kind); }
-  void report(report_level level, std::string_view what) const override {
-    tuning_.reports ? tuning_.reports(level, detail::single_line(what)) : this->say(what);
+  void report(runtime::report_level level, std::string_view what) const override {
+    tuning_.reports ? tuning_.reports(level, runtime::single_line(what)) : this->say(what);
   }
-  void inform(std::string_view what) const { report(report_level::info, what); }
-  void warn(std::string_view what) const { report(report_level::warning, what); }
+  void inform(std::string_view what) const { report(runtime::report_level::info, what); }
+  void warn(std::string_view what) const { report(runtime::report_level::warning, what); }
 
   // --- start ---
 
@@ -184,7 +184,7 @@ class service_host final : public service_node<Machine>,
     } else {
       log = open_data(options_.data, by, why);
     }
-    if (!log) detail::refuse(group_.log_option(), why, failure_kind::data);
+    if (!log) runtime::refuse(group_.log_option(), why, failure_kind::data);
     group_.open(std::move(log), full(options_.data));
   }
   /// The path from the root on: what it is may depend on where the program was started.
@@ -199,11 +199,11 @@ class service_host final : public service_node<Machine>,
         [this](std::string const& who, std::string const& why) {
           warn("no connection with " + who + ": " + why);
         },
-        options_.max_clients, static_cast<detail::query_holder*>(this));
-    auto const at = detail::read_address("clients", options_.clients);
+        options_.max_clients, static_cast<runtime::query_holder*>(this));
+    auto const at = runtime::read_address("clients", options_.clients);
     if (auto const wrong = clients_->listen(at))
-      detail::refuse("clients", *wrong, failure_kind::address);
-    detail::client_port& port = clients_->table().port();
+      runtime::refuse("clients", *wrong, failure_kind::address);
+    runtime::client_port& port = clients_->table().port();
     port.set_administrators(options_);
     port.follow(tuning_.synod_access);
     port.guard().on_audit = [this](std::string const& line) { return inform(line), true; };
@@ -213,19 +213,18 @@ class service_host final : public service_node<Machine>,
 
   // --- operators ---
 
-  detail::status_report machine_report(detail::status_report all) const {
+  runtime::status_report machine_report(runtime::status_report all) const {
     all.now = node_.group().estimated_time(node_.now());
-    if constexpr (std::same_as<Machine, synod::detail::any_typed_machine>)
-      state().inner().report(all);
+    if constexpr (std::same_as<Machine, runtime::any_typed_machine>) state().inner().report(all);
     return all;
   }
-  detail::node_status status() const {
+  runtime::node_status status() const {
     service_metrics const now = current_metrics();
     auto const reaches = [this](node_id other) {
       return other.value == options_.id || is_connected(other);
     };
     auto const logged = state().nodes();
-    auto members = detail::members_of(nodes(), now, reaches);
+    auto members = runtime::members_of(nodes(), now, reaches);
     std::vector<std::uint64_t> protocols, full_disks;
     for (member_status& each : members) {
       if (each.address.empty()) each.address = node_.address_of({each.id});
@@ -234,9 +233,9 @@ class service_host final : public service_node<Machine>,
       if (node_.space().is_disk_full({each.id})) full_disks.push_back(each.id);
     }
     std::string shortage =
-        synod::detail::shortage_text(full_disks, now.limits.is_over_quota, now.limits.is_log_full);
+        runtime::shortage_text(full_disks, now.limits.is_over_quota, now.limits.is_log_full);
     if (machine::sessions<Machine>::history_access::of(state()).is_sealed)
-      synod::detail::add_cause(shortage, "a final backup has sealed the cluster");
+      runtime::add_cause(shortage, "a final backup has sealed the cluster");
     return {options_.id,
             now.who_leads.leader.value_or(node_id{}).value,
             now.who_leads.ballot.value,
@@ -254,16 +253,16 @@ class service_host final : public service_node<Machine>,
     synod::detail::metrics_writer own;
     own.add("backups", "Backups that this node keeps for a download.", download_.is_held() ? 1 : 0);
     auto const members = status().members;
-    synod::detail::write_nodes(own, members.size(), detail::down_among(members));
+    runtime::write_nodes(own, members.size(), runtime::down_among(members));
     return to_text(current_metrics()) + own.take() +
-           detail::metrics_of(shell_.for_anyone(machine_report({}))) +
+           runtime::metrics_of(shell_.for_anyone(machine_report({}))) +
            (tuning_.more_metrics ? tuning_.more_metrics() : "");
   }
   std::string unready() const override { return group_.unready(); }
-  detail::status_report tables() const override {
-    detail::node_status const now = status();
-    detail::status_report all;
-    all.degraded = synod::detail::degradation_text(detail::down_among(now.members), now.shortage);
+  runtime::status_report tables() const override {
+    runtime::node_status const now = status();
+    runtime::status_report all;
+    all.degraded = runtime::degradation_text(runtime::down_among(now.members), now.shortage);
     auto& members = all.table("Members", {"ID", "address", "role", "state"}, now.members.size());
     for (member_status const& each : now.members) {
       if (!each.is_connected) members.mark_next();
@@ -273,31 +272,31 @@ class service_host final : public service_node<Machine>,
     return machine_report(std::move(all));
   }
   bool is_administrative(std::span<std::byte const> call) const override {
-    if (auto const own = detail::read_admin_message<detail::admin_request>(call))
-      return !std::holds_alternative<detail::read_node_status>(*own);
+    if (auto const own = runtime::read_admin_message<runtime::admin_request>(call))
+      return !std::holds_alternative<runtime::read_node_status>(*own);
     return synod::detail::has_flag(types_, call, &synod::detail::call_type::is_administrative);
   }
   std::string describe(std::span<std::byte const> call) const override {
-    auto const own = detail::read_admin_message<detail::admin_request>(call);
-    return own ? detail::action_of(*own) : node_.calls.name_of(call);
+    auto const own = runtime::read_admin_message<runtime::admin_request>(call);
+    return own ? runtime::action_of(*own) : node_.calls.name_of(call);
   }
   std::size_t max_proposal_bytes() const noexcept override {
     return node_->settings().max_batch_bytes;
   }
   std::optional<std::vector<std::byte>> administer(std::span<std::byte const> query) override {
-    if (!detail::has_admin_prefix(query)) return std::nullopt;
-    auto const request = detail::read_admin_message<detail::admin_request>(query);
-    if (!request) return detail::admin_rejection(call_status::not_understood);
-    if (auto const* const part = std::get_if<detail::read_backup_part>(&*request))
+    if (!runtime::has_admin_prefix(query)) return std::nullopt;
+    auto const request = runtime::read_admin_message<runtime::admin_request>(query);
+    if (!request) return runtime::admin_rejection(call_status::not_understood);
+    if (auto const* const part = std::get_if<runtime::read_backup_part>(&*request))
       return download_.serve(*part);
-    detail::node_status const now = status();
-    if (auto const* const move = std::get_if<detail::move_leader>(&*request)) {
+    runtime::node_status const now = status();
+    if (auto const* const move = std::get_if<runtime::move_leader>(&*request)) {
       forwarded_request what;
       what.type = forwarded_type::hand_over;
       what.number = move->to;
       now.leader == now.id ? hand_over({move->to}) : (void)node_.send_to_peer({now.leader}, what);
     }
-    return detail::with_admin_prefix(now);
+    return runtime::with_admin_prefix(now);
   }
 
   // --- the loop ---
@@ -305,12 +304,12 @@ class service_host final : public service_node<Machine>,
   void serve(instant at) noexcept override {
     group_.serve(at);
     if (clients_ && node_.is_running())
-      clients_->table().port().announce_identity(detail::identity_version(node_));
+      clients_->table().port().announce_identity(runtime::identity_version(node_));
     this->note_metrics();
     if (ready_to_stop_ && !node_.hands_over()) may_stop();
   }
   void may_stop() {
-    if (ready_to_stop_) detail::post_to(loop_, std::exchange(ready_to_stop_, nullptr));
+    if (ready_to_stop_) runtime::post_to(loop_, std::exchange(ready_to_stop_, nullptr));
   }
   void end() noexcept override {
     may_stop();
@@ -334,12 +333,12 @@ class service_host final : public service_node<Machine>,
   std::span<synod::detail::call_type const> types_;
   service_options options_;
   service_tuning tuning_;
-  detail::node_shell shell_;
+  runtime::node_shell shell_;
   std::shared_ptr<client_connections> clients_;
   group group_;
   typename group::member_type& node_ = group_.member();
   std::function<void()> ready_to_stop_;
-  detail::backup_download<service_node<Machine>> download_{*this};
+  runtime::backup_download<service_node<Machine>> download_{*this};
 };
 
 template <class Machine, class Core>

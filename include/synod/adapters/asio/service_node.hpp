@@ -34,11 +34,11 @@
 
 namespace synod::inline SYNOD_ABI {
 
-namespace adapters {
-
-namespace detail {
+namespace runtime {
 class client_port;
 }
+
+namespace adapters {
 
 /// `Machine` works on bytes. But for `metrics`, all of this is for the thread of the loop, while
 /// the node runs; calls are made there by `attach`, `add` and `turn`.
@@ -82,7 +82,7 @@ class service_node : public call_host {
   virtual bool reload_certificates() { return true; }
 
   /// For synod's own programs. Null without `service_options::clients`.
-  virtual detail::client_port* synod_client_port() { return nullptr; }
+  virtual runtime::client_port* synod_client_port() { return nullptr; }
 
   /// See `basic_service::backup`. Not on the loop's thread.
   backup_info backup(std::string const& path, duration timeout, std::source_location by,
@@ -117,7 +117,8 @@ class service_node : public call_host {
  private:
   mutable std::mutex metrics_mutex_;
   service_metrics metrics_;
-  std::shared_ptr<detail::backup_taker> backups_ = detail::make_backup_runner(loop_, *this, calls_);
+  std::shared_ptr<runtime::backup_taker> backups_ =
+      runtime::make_backup_runner(loop_, *this, calls_);
 };
 
 /// Opens the log and takes part. Throws `service_error`. Defined in service_host.hpp.

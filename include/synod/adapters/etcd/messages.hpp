@@ -38,15 +38,15 @@ inline bool has_linearizable_header(std::string_view method) {
 }
 
 /// The cheapest linearizable read.
-inline api::range revision_query(std::string key = {}) {
+inline coordination::store_calls::range revision_query(std::string key = {}) {
   if (key.empty()) key.push_back('\0');
   return {.keys = {std::move(key)}, .count_only = true};
 }
 
 // The enumerations of `store_calls`, and the alternatives of `operation`, are in etcd's order.
-inline std::string encode(api::range const& request) {
+inline std::string encode(coordination::store_calls::range const& request) {
   // Old versions read the whole range if any order is specified.
-  int const ascending = request.sort_by == api::sort_target::key ? 0 : 1;
+  int const ascending = request.sort_by == coordination::store_calls::sort_target::key ? 0 : 1;
   return field_writer{}
       .text(1, request.keys.key)
       .text(2, request.keys.end)
@@ -62,7 +62,7 @@ inline std::string encode(api::range const& request) {
       .number(13, request.max_create_revision)
       .finish();
 }
-inline std::string encode(api::put const& request) {
+inline std::string encode(coordination::store_calls::put const& request) {
   return field_writer{}
       .text(1, request.key)
       .text(2, request.value)
@@ -72,22 +72,23 @@ inline std::string encode(api::put const& request) {
       .number(6, request.ignore_lease)
       .finish();
 }
-inline std::string encode(api::erase const& request) {
+inline std::string encode(coordination::store_calls::erase const& request) {
   return field_writer{}
       .text(1, request.keys.key)
       .text(2, request.keys.end)
       .number(3, request.prev_kv)
       .finish();
 }
-inline std::string encode(api::compare const& test) {
+inline std::string encode(coordination::store_calls::compare const& test) {
   field_writer out;
   out.number(1, test.is).number(2, test.target).text(3, test.keys.key).text(64, test.keys.end);
   int const operand = 4 + static_cast<int>(test.target);
-  if (test.target == api::compare_target::value) return out.bytes(operand, test.value).finish();
+  if (test.target == coordination::store_calls::compare_target::value)
+    return out.bytes(operand, test.value).finish();
   return out.number(operand, test.number).finish();
 }
-inline std::string encode(api::txn const& request) {
-  auto const wrap = [](api::operation const& one) {
+inline std::string encode(coordination::store_calls::txn const& request) {
+  auto const wrap = [](coordination::store_calls::operation const& one) {
     std::string const body = std::visit([](auto const& each) { return etcd::encode(each); }, one);
     return field_writer{}.bytes(static_cast<int>(one.index()) + 1, body).finish();
   };
@@ -97,7 +98,8 @@ inline std::string encode(api::txn const& request) {
   for (auto const& each : request.otherwise) out.bytes(3, wrap(each));
   return out.finish();
 }
-inline std::string encode_watch(api::watch const& request, std::int64_t start, bool fragment) {
+inline std::string encode_watch(coordination::store_calls::watch const& request, std::int64_t start,
+                                bool fragment) {
   field_writer create;
   create.text(1, request.keys.key).text(2, request.keys.end).number(3, start);
   create.number(4, /*progress_notify*/ true).number(6, request.prev_kv).number(8, fragment);

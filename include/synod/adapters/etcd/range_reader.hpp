@@ -24,7 +24,7 @@ struct range_reader {
   static constexpr std::size_t page_bytes = std::size_t{4} << 20;
 
   connection_ptr from;
-  mvcc::call_deadline deadline;
+  synod::detail::mvcc::call_deadline deadline;
 
   void fetch(api::range const& request, completion<store_result> then) {
     from->call({range_method, encode(request)}, read_range, deadline.remaining(),
@@ -71,11 +71,12 @@ struct range_reader {
       store_result found = *std::move(response);
       auto& items = found.items;
       if (is_limited && found.more && items.size() > 1 &&
-          std::is_eq(mvcc::sort_order(request, items.back(), items[items.size() - 2])))
+          std::is_eq(
+              synod::detail::mvcc::sort_order(request, items.back(), items[items.size() - 2])))
         return self.read_sorted(request, false, then);
       std::sort(items.begin(), items.end(),
                 [](auto const& a, auto const& b) { return a.key < b.key; });
-      mvcc::sort_and_trim(request, found);
+      synod::detail::mvcc::sort_and_trim(request, found);
       then(std::move(found));
     });
   }
@@ -102,7 +103,7 @@ struct range_reader {
   std::uint32_t next_page_keys(store_result const& found) const {
     std::size_t bytes = 0;
     for (auto const& each : found.items)
-      bytes += mvcc::item_overhead + each.key.size() + each.value.size();
+      bytes += synod::detail::mvcc::item_overhead + each.key.size() + each.value.size();
     std::size_t const budget = std::min(page_bytes, from->options().max_response_bytes / 2);
     return static_cast<std::uint32_t>(
         std::clamp<std::size_t>(budget / (bytes / found.items.size()), 1, 8 * found.items.size()));

@@ -55,21 +55,20 @@ inline void require_empty_directory(std::string const& path) {
 inline backup_info restore_backup(std::string const& path, service_options const& options,
                                   std::string const& program = service_tuning{}.program,
                                   era_options next_era = {}) {
-  namespace checked = adapters::detail;
-  auto const nodes = checked::check(options);
+  auto const nodes = runtime::check(options);
   if (nodes.size() != 1)
-    checked::refuse("peers", "a restore creates one node; the others join it afterwards");
-  if (!checked::is_directory(options.data))
-    checked::refuse("data", "a restore needs a directory, and no `open_log`");
+    runtime::refuse("peers", "a restore creates one node; the others join it afterwards");
+  if (!adapters::detail::is_directory(options.data))
+    runtime::refuse("data", "a restore needs a directory, and no `open_log`");
   backup_info const verified = verify_backup(path);
   if (std::string const& source = verified.program; !source.empty() && source != program) {
-    checked::throw_backup_error(
+    adapters::detail::throw_backup_error(
         path, "this is a backup of '" + source + "', not of '" + program +
                   "'; see --etcd, --coordinator and --service of `synod-log restore`");
   }
   auto const floor =
       detail::choose_era_floor(next_era, std::max(verified.era_bound, verified.index.value));
-  if (!floor) checked::throw_backup_error(path, detail::era_error_text(floor.error()));
+  if (!floor) adapters::detail::throw_backup_error(path, detail::era_error_text(floor.error()));
   next_era.floor = *floor;
   detail::require_empty_directory(options.data);
 
@@ -80,11 +79,12 @@ inline backup_info restore_backup(std::string const& path, service_options const
   if (!log) throw service_error(why, failure_kind::data);
   auto const check = [&](error const& outcome) {
     if (outcome.code == errc::ok) return;
-    checked::throw_backup_error(options.data, log.failure() ? log.last_error() : outcome.what);
+    adapters::detail::throw_backup_error(options.data,
+                                         log.failure() ? log.last_error() : outcome.what);
   };
-  auto const read = [&](auto const& write) { return checked::read_backup(path, write); };
-  return detail::restore_into(log, self, to_text(nodes.front().at), adapters::random_bits(),
-                              next_era, read, check);
+  auto const read = [&](auto const& write) { return adapters::detail::read_backup(path, write); };
+  return runtime::restore_into(log, self, to_text(nodes.front().at), adapters::random_bits(),
+                               next_era, read, check);
 }
 
 }  // namespace synod::inline SYNOD_ABI

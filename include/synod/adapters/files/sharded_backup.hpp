@@ -41,24 +41,27 @@ struct sharded_backup_options {
   bool skips_unavailable_shards = false;
 };
 
-namespace detail::sharding {
+namespace runtime::sharding {
 
 using adapters::detail::throw_backup_error;
 
 template <class T>
 T backup_step(std::string const& path, std::string const& step, reply<T> outcome) {
   if (outcome.status() == call_status::already_exists)
-    throw_backup_error(path,
-                       "the service has already executed commands or been restored; restore into a "
-                       "new one that is started with awaits_restore");
+    adapters::detail::throw_backup_error(
+        path,
+        "the service has already executed commands or been restored; restore into a "
+        "new one that is started with awaits_restore");
   if (outcome.status() == call_status::not_found)
-    throw_backup_error(path, step +
-                                 ": its image is gone; raise transactions.image_ttl_ms or "
-                                 "transactions.max_images with set_limit or `synodctl limits set`");
+    adapters::detail::throw_backup_error(
+        path, step +
+                  ": its image is gone; raise transactions.image_ttl_ms or "
+                  "transactions.max_images with set_limit or `synodctl limits set`");
   if (outcome.status() == call_status::value_too_large)
-    throw_backup_error(path, step +
-                                 ": a shard is too large; raise transactions.max_image_bytes with "
-                                 "set_limit or `synodctl limits set`");
+    adapters::detail::throw_backup_error(
+        path, step +
+                  ": a shard is too large; raise transactions.max_image_bytes with "
+                  "set_limit or `synodctl limits set`");
   if (!outcome) throw_backup_error(path, step + ": " + name_of(as_not_done(outcome.status())));
   return std::move(outcome).value();
 }
@@ -66,7 +69,7 @@ T backup_step(std::string const& path, std::string const& step, reply<T> outcome
 /// The `context::index` at which the image was taken; 0 unless this is its first chunk.
 inline std::uint64_t index_in(image_chunk const& chunk) {
   image_header header;
-  return chunk.offset == 0 && byte_reader{chunk.bytes}.get(header) ? header.index.value : 0;
+  return chunk.offset == 0 && detail::byte_reader{chunk.bytes}.get(header) ? header.index.value : 0;
 }
 
 struct verified_backup {
@@ -85,7 +88,8 @@ verified_backup read_sharded_backup(std::string const& path, auto const& visit) 
         index = std::max(index, index_in(*chunk));
         visit(records.manifest(), *chunk);
       });
-  if (char const* const problem = records.problem(file)) throw_backup_error(path, problem);
+  if (char const* const problem = records.problem(file))
+    adapters::detail::throw_backup_error(path, problem);
   return {{static_cast<std::uint32_t>(records.manifest().image_bytes.size()), file.bytes,
            std::max(index, file.era_bound), records.manifest().missing_shards()},
           file.cluster_id};
@@ -103,8 +107,9 @@ inline std::optional<sharded_backup_info> save_images(image_transfer& from,
   call_status const captured = from.capture();
   if (is_lost(captured)) return std::nullopt;
   if (captured == call_status::shard_unavailable || captured == call_status::timed_out) {
-    throw_backup_error(path, std::string{"capturing the shards: "} + name_of(captured) +
-                                 "; `synodctl transactions` lists any that are in doubt");
+    adapters::detail::throw_backup_error(
+        path, std::string{"capturing the shards: "} + name_of(captured) +
+                  "; `synodctl transactions` lists any that are in doubt");
   }
   backup_step<void>(path, "capturing the shards", captured);
   auto& sizes = contents.image_bytes;
@@ -116,7 +121,7 @@ inline std::optional<sharded_backup_info> save_images(image_transfer& from,
   }
   file.require_space(std::reduce(sizes.begin(), sizes.end()));
   backup_record_writer frames;
-  std::uint64_t bound = unix_microseconds();
+  std::uint64_t bound = detail::unix_microseconds();
   file.append(frames.header(contents, bound, cluster_id));
   file.append(frames.manifest(contents));
   for (group_id shard = 0; shard < sizes.size(); ++shard) {
@@ -126,7 +131,7 @@ inline std::optional<sharded_backup_info> save_images(image_transfer& from,
       if (is_lost(response.status())) return std::nullopt;
       byte_string const chunk = backup_step(path, step, std::move(response));
       if (chunk.size() != chunk_size(sizes[shard], offset))
-        throw_backup_error(path, step + ": its replicas disagree about its size");
+        adapters::detail::throw_backup_error(path, step + ": its replicas disagree about its size");
       bound = std::max(bound, index_in({shard, offset, chunk}));
       file.append(frames.record(chunk));
     }
@@ -144,7 +149,7 @@ inline sharded_backup_info save_shards(image_transfer& from, std::vector<machine
   auto const missing =
       backup_step(path, "reaching the shards", from.exclude_unavailable(seen.lost_shards));
   if (!missing.empty() && (!wanted.skips_unavailable_shards || missing.size() == shards)) {
-    throw_backup_error(
+    adapters::detail::throw_backup_error(
         path, std::to_string(missing.size()) + " of " + std::to_string(shards) +
                   " shards do not respond, such as shard " + std::to_string(missing.front()) +
                   (missing.size() == shards ? ""
@@ -168,20 +173,23 @@ inline sharded_backup_info save_shards(image_transfer& from, std::vector<machine
 inline void require_match(std::string const& path, backup_manifest const& contents,
                           std::vector<machine_version> const& known, std::uint32_t shards) {
   if (!contents.suits(known))
-    throw_backup_error(path, "the backup is of another state machine, or of a newer version of it" +
-                                 mismatch_text(known, contents.machine));
+    adapters::detail::throw_backup_error(
+        path, "the backup is of another state machine, or of a newer version of it" +
+                  mismatch_text(known, contents.machine));
   if (contents.image_bytes.size() != shards) {
-    throw_backup_error(path, "the backup has " + std::to_string(contents.image_bytes.size()) +
-                                 " shards, but the service has " + std::to_string(shards));
+    adapters::detail::throw_backup_error(
+        path, "the backup has " + std::to_string(contents.image_bytes.size()) +
+                  " shards, but the service has " + std::to_string(shards));
   }
 }
 
 inline void require_eras(image_transfer const& to, std::string const& path) {
   call_status const status = to.check_eras();
   if (status == call_status::not_understood) {
-    throw_backup_error(path,
-                       "the service cannot begin an era until all its nodes have connected with "
-                       "one state machine; start, upgrade or remove the others");
+    adapters::detail::throw_backup_error(
+        path,
+        "the service cannot begin an era until all its nodes have connected with "
+        "one state machine; start, upgrade or remove the others");
   }
   backup_step<void>(path, "checking the shards", status);
 }
@@ -189,8 +197,8 @@ inline void require_eras(image_transfer const& to, std::string const& path) {
 inline std::uint64_t era_floor_for(std::string const& path, era_options const& wanted,
                                    std::uint64_t reached) {
   auto const floor =
-      choose_era_floor(wanted, SYNOD_MUTANT(sharded_restore_ignores_clock, reached, 0));
-  if (!floor) throw_backup_error(path, era_error_text(floor.error()));
+      detail::choose_era_floor(wanted, SYNOD_MUTANT(sharded_restore_ignores_clock, reached, 0));
+  if (!floor) adapters::detail::throw_backup_error(path, detail::era_error_text(floor.error()));
   return *floor;
 }
 inline sharded_backup_info stage_images(image_transfer& to,
@@ -213,10 +221,11 @@ inline void load_staged(image_transfer& to, std::vector<group_id> const& empty,
     backup_step(path, "preparing shard " + std::to_string(shard), to.stage_empty(shard));
   call_status const loaded = to.load(floor);
   if (loaded == call_status::unknown)
-    throw_backup_error(path,
-                       "unknown whether all shards or none were restored; repeat the restore");
+    adapters::detail::throw_backup_error(
+        path, "unknown whether all shards or none were restored; repeat the restore");
   if (loaded == call_status::invalid_argument)
-    throw_backup_error(path, "the state machine cannot decode the state in the backup");
+    adapters::detail::throw_backup_error(path,
+                                         "the state machine cannot decode the state in the backup");
   backup_step<void>(path, "loading the shards", loaded);
 }
 
@@ -254,18 +263,20 @@ inline std::vector<group_id> recreate_shards(image_transfer& to, std::vector<gro
   node_view const seen = backup_step(subject, "connecting", to.view());
   if (are_other_clusters(backup.cluster_id, seen.best_id()) && backup.cluster_id != seen.origin &&
       !allows_other_cluster) {
-    throw_backup_error(subject,
-                       "the backup is of another cluster; if this one was restored from that, "
-                       "pass --other-cluster to `synodctl shards recreate`");
+    adapters::detail::throw_backup_error(
+        subject,
+        "the backup is of another cluster; if this one was restored from that, "
+        "pass --other-cluster to `synodctl shards recreate`");
   }
   if (wanted.empty()) wanted = seen.lost_shards;
   for (group_id const shard : wanted) {
     if (!std::ranges::binary_search(seen.lost_shards, shard))
-      throw_backup_error(subject,
-                         "shard " + std::to_string(shard) +
-                             " is not lost; see `synodctl shards` and `synodctl recover --help`");
+      adapters::detail::throw_backup_error(
+          subject, "shard " + std::to_string(shard) +
+                       " is not lost; see `synodctl shards` and `synodctl recover --help`");
     if (std::ranges::count(backup.info.missing_shards, shard) != 0)
-      throw_backup_error(subject, "the backup lacks shard " + std::to_string(shard));
+      adapters::detail::throw_backup_error(subject,
+                                           "the backup lacks shard " + std::to_string(shard));
   }
   if (wanted.empty()) return wanted;
   std::uint64_t const floor =
@@ -276,7 +287,7 @@ inline std::vector<group_id> recreate_shards(image_transfer& to, std::vector<gro
   return wanted;
 }
 
-}  // namespace detail::sharding
+}  // namespace runtime::sharding
 
 /// Writes one state of all shards to a new file. It contains every write that was acknowledged
 /// before the call. Blocks, and throws `service_error`. The timeout applies to each step.
@@ -284,7 +295,7 @@ template <class Machine, std::same_as<sharded_backup_options> Wanted>  // `{}` m
 sharded_backup_info backup(sharded<Machine> const& service, std::string const& path,
                            Wanted const& wanted, call_options const& options = {},
                            std::source_location by = std::source_location::current()) {
-  detail::sharding::image_transfer from{detail::sharding::runner_of(service), options, by};
+  runtime::sharding::image_transfer from{runtime::sharding::runner_of(service), options, by};
   return save_shards(from, typed_machine<Machine>::known_versions(), path, wanted);
 }
 
@@ -298,7 +309,7 @@ sharded_backup_info backup(sharded<Machine> const& service, std::string const& p
 
 /// Checks every byte of such a file. Throws `service_error`.
 inline sharded_backup_info verify_sharded_backup(std::string const& path) {
-  return detail::sharding::read_sharded_backup(path, [](auto const&, auto const&) {}).info;
+  return runtime::sharding::read_sharded_backup(path, [](auto const&, auto const&) {}).info;
 }
 
 /// Restores all shards or none. The service has as many shards as the backup, and has not executed
@@ -308,7 +319,7 @@ template <class Machine, std::same_as<era_options> Era>  // deduced, so `{}` mea
 sharded_backup_info restore(sharded<Machine>& service, std::string const& path, Era const& next_era,
                             call_options const& options = {},
                             std::source_location by = std::source_location::current()) {
-  detail::sharding::image_transfer to{detail::sharding::runner_of(service), options, by};
+  runtime::sharding::image_transfer to{runtime::sharding::runner_of(service), options, by};
   return load_shards(to, typed_machine<Machine>::known_versions(), path, next_era);
 }
 

@@ -41,11 +41,11 @@ struct shared_log_options {
 
 namespace detail {
 
-using shared_log_files = synod::detail::sharding::group_files<posix_files>;
+using shared_log_files = runtime::sharding::group_files<posix_files>;
 
 /// Checks once a second that the directory, its lock and its segments still exist.
 class watched_log_device final
-    : public synod::detail::sharding::file_device<log_thread<shared_log_files>> {
+    : public runtime::sharding::file_device<log_thread<shared_log_files>> {
  public:
   watched_log_device(wal::journal<shared_log_files>&& journal, shared_log_options const& options)
       : file_device(log_thread<shared_log_files>(
@@ -94,8 +94,7 @@ class watched_log_device final
 };
 
 inline char const* invalid_option(log_identity const& who, shared_log_options const& options) {
-  if (who.cluster.empty() ||
-      who.cluster.size() + sizeof synod::detail::sharding::sharded_suffix > 256) {
+  if (who.cluster.empty() || who.cluster.size() + sizeof runtime::sharding::sharded_suffix > 256) {
     return "the cluster's name is empty or longer than 245 bytes";
   }
   if (options.segment_bytes < (32u << 10) || options.segment_bytes > (1u << 30)) {
@@ -109,7 +108,7 @@ inline char const* invalid_option(log_identity const& who, shared_log_options co
 
 /// Opens and locks the directory, or creates it. The errors are those of `file_log::open`, and
 /// `why` gets their text. Destroying the storage syncs what was written.
-inline result<std::unique_ptr<synod::detail::sharding::group_storage>> open_shared_log(
+inline result<std::unique_ptr<runtime::sharding::group_storage>> open_shared_log(
     std::string const& path, log_identity const& who, shared_log_options const& options,
     std::string& why) {
   if (char const* const bad = detail::invalid_option(who, options)) {
@@ -121,13 +120,13 @@ inline result<std::unique_ptr<synod::detail::sharding::group_storage>> open_shar
   auto const make_device = [&](wal::journal<detail::shared_log_files>&& journal) {
     return std::make_unique<detail::watched_log_device>(std::move(journal), options);
   };
-  auto storage = synod::detail::sharding::open_on_files(
-      std::move(files).value(), who,
-      {adapters::detail::given_or_random(options.entropy), options.segment_bytes,
-       entry_table::usual_chunk_bytes},
-      {.inline_snapshot_bytes = options.inline_snapshot_bytes,
-       .slack_bytes = std::uint64_t{2} * options.segment_bytes},
-      make_device, why);
+  auto storage =
+      runtime::sharding::open_on_files(std::move(files).value(), who,
+                                       {adapters::detail::given_or_random(options.entropy),
+                                        options.segment_bytes, entry_table::usual_chunk_bytes},
+                                       {.inline_snapshot_bytes = options.inline_snapshot_bytes,
+                                        .slack_bytes = std::uint64_t{2} * options.segment_bytes},
+                                       make_device, why);
   if (!storage && !why.starts_with('/')) why = path + ": " + why;
   return storage;
 }

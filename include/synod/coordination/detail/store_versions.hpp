@@ -112,7 +112,7 @@ struct versions {
   }
   SYNOD_LAZY std::int64_t count(key_range const& keys, store_position at) const;
 
-  SYNOD_LAZY void put(api::put const& request);
+  SYNOD_LAZY void put(coordination::store_calls::put const& request);
   SYNOD_LAZY std::int64_t erase(key_range const& keys);
   /// Adds a missing key from another store, without history.
   SYNOD_LAZY void adopt(key_value const& item);

@@ -9,7 +9,7 @@
 namespace synod::inline SYNOD_ABI::adapters {
 
 template std::shared_ptr<call_host> start_client<client_host>(
-    boost::asio::io_context&, std::span<synod::detail::call_type const>, client_calls const&,
-    client_options const&, synod::detail::program_types);
+    boost::asio::io_context&, std::span<synod::detail::call_type const>,
+    runtime::client_calls const&, client_options const&, synod::detail::program_types);
 
 }  // namespace synod::inline SYNOD_ABI::adapters

@@ -8,6 +8,6 @@
 
 namespace synod::inline SYNOD_ABI::detail {
 
-template any_typed_machine erase_type<coordination::machine>(coordination::machine&&);
+template runtime::any_typed_machine erase_type<coordination::machine>(coordination::machine&&);
 
 }  // namespace synod::inline SYNOD_ABI::detail

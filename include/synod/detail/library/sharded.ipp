@@ -7,10 +7,10 @@
 
 namespace synod::inline SYNOD_ABI {
 
-template std::unique_ptr<detail::sharding::shard_node> detail::sharding::make_shard_node<
-    detail::sharding::running_node>(detail::sharding::node_environment, sharded_options const&);
+template std::unique_ptr<runtime::sharding::shard_node> runtime::sharding::make_shard_node<
+    runtime::sharding::running_node>(runtime::sharding::node_environment, sharded_options const&);
 
-namespace adapters::detail {
+namespace runtime {
 
 template std::shared_ptr<loop_host> start_sharded_node<sharded_node_host>(
     boost::asio::io_context&, sharded_options const&, sharding::local_program const&,
@@ -18,6 +18,6 @@ template std::shared_ptr<loop_host> start_sharded_node<sharded_node_host>(
 template std::shared_ptr<loop_host> start_sharded_client<sharded_client_host>(
     boost::asio::io_context&, client_options const&, sharding::local_program const&);
 
-}  // namespace adapters::detail
+}  // namespace runtime
 
 }  // namespace synod::inline SYNOD_ABI

@@ -18,7 +18,7 @@
 #include "synod/service/limits.hpp"
 #include "synod/shard/service_status.hpp"
 
-namespace synod::inline SYNOD_ABI::adapters::detail {
+namespace synod::inline SYNOD_ABI::runtime {
 
 /// The operations are those of `admin`.
 class admin_backend {
@@ -47,6 +47,6 @@ call_status poll(duration timeout, call_status otherwise, auto const& step) {
   return otherwise;
 }
 
-}  // namespace synod::inline SYNOD_ABI::adapters::detail
+}  // namespace synod::inline SYNOD_ABI::runtime
 
 #include "synod/base/detail/restore_macros.inc"

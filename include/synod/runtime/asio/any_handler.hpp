@@ -17,7 +17,7 @@
 
 #include "synod/base/abi.hpp"
 
-namespace synod::inline SYNOD_ABI::adapters::detail {
+namespace synod::inline SYNOD_ABI::runtime {
 
 /// Holds a function of (), (error_code) or (error_code, bytes). Unlike a std::function it never
 /// allocates: every read and write makes one.
@@ -74,6 +74,6 @@ void wait_on(boost::asio::steady_timer& timer, any_handler then) {
   timer.async_wait(std::move(then));
 }
 
-}  // namespace synod::inline SYNOD_ABI::adapters::detail
+}  // namespace synod::inline SYNOD_ABI::runtime
 
 #include "synod/base/detail/restore_macros.inc"

@@ -25,7 +25,7 @@
 #include "synod/runtime/node/snapshot_worker.hpp"
 #include "synod/runtime/node/state_hasher.hpp"
 
-namespace synod::inline SYNOD_ABI::adapters::detail {
+namespace synod::inline SYNOD_ABI::runtime {
 
 template <class State>
 class background_hasher final : public state_hasher<State> {
@@ -36,13 +36,13 @@ class background_hasher final : public state_hasher<State> {
 
   void replaced(std::uint64_t bytes) noexcept override {
     is_outdated_ = true;
-    resident_when_small_ = bytes <= small_bytes ? resident_bytes() : std::nullopt;
+    resident_when_small_ = bytes <= small_bytes ? adapters::detail::resident_bytes() : std::nullopt;
   }
   void begin(State const& state) noexcept override {
     auto const began = std::chrono::steady_clock::now();
-    instant const start = thread_cpu_clock();
+    instant const start = adapters::detail::thread_cpu_clock();
     is_outdated_ = false;
-    resident_ = resident_bytes();
+    resident_ = adapters::detail::resident_bytes();
     try {
       if (is_small(state)) {
         result_ = hash_state(state);
@@ -52,7 +52,7 @@ class background_hasher final : public state_hasher<State> {
     } catch (...) {
       result_ = hashed_state{};
     }
-    loop_cost_ = thread_cpu_clock() - start;
+    loop_cost_ = adapters::detail::thread_cpu_clock() - start;
     std::chrono::nanoseconds const stall = std::chrono::steady_clock::now() - began;
     loop_stall_ = duration{static_cast<std::uint64_t>(stall.count())};
   }
@@ -108,12 +108,12 @@ class background_hasher final : public state_hasher<State> {
   void begin_thread(View view) {
     worker_.start_thread([this, frozen = std::move(view)]() mutable {
       auto const began = std::chrono::steady_clock::now();
-      instant const start = thread_cpu_clock();
+      instant const start = adapters::detail::thread_cpu_clock();
       hashed_state done = hash_saved_bytes<State>([&](auto const& sink) {
         View last = std::move(frozen);  // destroying it may be slow too
         last.save([&](std::span<std::byte const> chunk) { return sink(chunk), !is_cancelled_; });
       });
-      done.cost = thread_cpu_clock() - start;
+      done.cost = adapters::detail::thread_cpu_clock() - start;
       std::chrono::nanoseconds const elapsed = std::chrono::steady_clock::now() - began;
       done.elapsed = {static_cast<std::uint64_t>(elapsed.count())};
       result_ = is_cancelled_ ? hashed_state{} : done;
@@ -123,11 +123,11 @@ class background_hasher final : public state_hasher<State> {
   void begin_child(State const& state) noexcept {
     result_ = hashed_state{};  // unless the child sends one
     std::array<int, 2> ends{};
-    if (!open_socket_pair(ends)) return;
+    if (!adapters::detail::open_socket_pair(ends)) return;
     worker_.start_child(ends[1], [&] {
-      instant const start = thread_cpu_clock();
+      instant const start = adapters::detail::thread_cpu_clock();
       hashed_state done = hash_state(state);
-      done.cost = thread_cpu_clock() - start;
+      done.cost = adapters::detail::thread_cpu_clock() - start;
       (void)::send(ends[1], &done, sizeof done, MSG_NOSIGNAL);
     });
     socket_ = ends[0];
@@ -149,6 +149,6 @@ class background_hasher final : public state_hasher<State> {
   int socket_ = -1;
 };
 
-}  // namespace synod::inline SYNOD_ABI::adapters::detail
+}  // namespace synod::inline SYNOD_ABI::runtime
 
 #include "synod/base/detail/restore_macros.inc"

@@ -21,7 +21,7 @@
 #include "synod/base/abi.hpp"
 #include "synod/runtime/asio/blocked_signals.hpp"
 
-namespace synod::inline SYNOD_ABI::adapters::detail {
+namespace synod::inline SYNOD_ABI::runtime {
 
 /// False if `action` throws.
 bool runs_without_exception(auto&& action) noexcept {
@@ -64,7 +64,7 @@ class background_worker {
     blocked_signals const inherited;
     is_thread_done_ = false;
     thread_ = std::thread([this, is_urgent, run = std::move(job)]() mutable {
-      if (!is_urgent) lower_thread_priority();
+      if (!is_urgent) adapters::detail::lower_thread_priority();
       run();
       is_thread_done_ = true;
     });
@@ -75,9 +75,9 @@ class background_worker {
     blocked_signals const inherited;
     child_ = ::fork();
     if (child_ == 0) {
-      close_other_descriptors(output);
-      exit_with_parent();
-      lower_thread_priority();
+      adapters::detail::close_other_descriptors(output);
+      adapters::detail::exit_with_parent();
+      adapters::detail::lower_thread_priority();
       ::_exit(runs_without_exception(job) ? 0 : 1);
     }
     ::close(output);
@@ -112,6 +112,6 @@ class background_worker {
   std::atomic<bool> is_thread_done_{false};
 };
 
-}  // namespace synod::inline SYNOD_ABI::adapters::detail
+}  // namespace synod::inline SYNOD_ABI::runtime
 
 #include "synod/base/detail/restore_macros.inc"

@@ -25,7 +25,7 @@
 #include "synod/service/detail/scheduler.hpp"
 #include "synod/service/service_options.hpp"
 
-namespace synod::inline SYNOD_ABI::adapters::detail {
+namespace synod::inline SYNOD_ABI::runtime {
 
 /// `Node` is a `service_node`, which owns this object. For the thread of its loop.
 template <class Node>
@@ -59,7 +59,7 @@ class backup_download {
   struct transfer {
     std::uint64_t id = 0;
     std::string failure{};
-    posix_files::file file{owned_descriptor{}};  // it has no name
+    adapters::posix_files::file file{adapters::owned_descriptor{}};  // it has no name
     std::uint64_t bytes = 0;
     bool is_read = false;
   };
@@ -70,7 +70,7 @@ class backup_download {
     char const* const chosen = std::getenv("TMPDIR");  // NOLINT(concurrency-mt-unsafe)
     std::string path = ::access("/var/tmp", W_OK) == 0 ? "/var/tmp" : "/tmp";
     if (chosen != nullptr && *chosen != 0) path = chosen;
-    path += "/synod-backup-" + std::to_string(random_bits());
+    path += "/synod-backup-" + std::to_string(adapters::random_bits());
     try {
       node_.start_backup(path, seconds(10), [one = current_, path](std::string const& failure) {
         one->failure = failure.empty() ? open(path, *one) : failure;
@@ -80,11 +80,11 @@ class backup_download {
     }
   }
   static std::string open(std::string const& path, transfer& into) {
-    owned_descriptor opened{::open(path.c_str(), O_RDONLY | O_CLOEXEC)};
+    adapters::owned_descriptor opened{::open(path.c_str(), O_RDONLY | O_CLOEXEC)};
     ::unlink(path.c_str());
     struct stat status{};
     if (!opened || ::fstat(opened.get(), &status) != 0) return path + ": cannot open it again";
-    into.file = posix_files::file{std::move(opened)};
+    into.file = adapters::posix_files::file{std::move(opened)};
     into.bytes = static_cast<std::uint64_t>(status.st_size);
     return {};
   }
@@ -99,6 +99,6 @@ class backup_download {
   synod::detail::scheduler::timer expiry_;
 };
 
-}  // namespace synod::inline SYNOD_ABI::adapters::detail
+}  // namespace synod::inline SYNOD_ABI::runtime
 
 #include "synod/base/detail/restore_macros.inc"

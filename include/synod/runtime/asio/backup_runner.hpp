@@ -24,7 +24,7 @@
 #include "synod/runtime/plain/backup_source.hpp"
 #include "synod/service/go_on_alone.hpp"
 
-namespace synod::inline SYNOD_ABI::adapters::detail {
+namespace synod::inline SYNOD_ABI::runtime {
 
 /// `Node` is a `service_node`.
 template <class Node>
@@ -41,7 +41,8 @@ class backup_runner final : public backup_taker {
     try {
       return write(path, timeout, true);
     } catch (service_error const& failure) {
-      throw service_error(std::string{failure.what()} + may_be_sealed, failure.kind);
+      throw service_error(std::string{failure.what()} + adapters::detail::may_be_sealed,
+                          failure.kind);
     }
   }
   void start(std::string const& path, duration timeout,
@@ -69,7 +70,8 @@ class backup_runner final : public backup_taker {
   class claim {
    public:
     claim(std::atomic<bool>& flag, std::string const& path) : flag_(&flag) {
-      if (flag.exchange(true)) throw_backup_error(path, "another backup is in progress");
+      if (flag.exchange(true))
+        adapters::detail::throw_backup_error(path, "another backup is in progress");
     }
     claim(claim&& other) noexcept : flag_(std::exchange(other.flag_, nullptr)) {}
     ~claim() {
@@ -94,10 +96,11 @@ class backup_runner final : public backup_taker {
   }
   void on_loop(std::string const& path, std::function<void()> const& step) {
     bool const ran = bridge_.run([&] {
-      if (std::string const why = node_.failure(); !why.empty()) throw_backup_error(path, why);
+      if (std::string const why = node_.failure(); !why.empty())
+        adapters::detail::throw_backup_error(path, why);
       step();
     });
-    if (!ran) throw_backup_error(path, "the service has stopped");
+    if (!ran) adapters::detail::throw_backup_error(path, "the service has stopped");
   }
 
   /// Keeps the log's snapshot of a machine on disk from being replaced by a stub.
@@ -105,7 +108,7 @@ class backup_runner final : public backup_taker {
    public:
     snapshot_pin(backup_runner& runner, std::string const& path) : bridge_(runner.bridge_) {
       runner.on_loop(path, [&] {
-        auto* const disk = synod::detail::disk_of(runner.node_.state());
+        auto* const disk = runtime::disk_of(runner.node_.state());
         if (disk != nullptr) (disk_ = disk->shared_from_this())->pin_snapshot(true);
       });
     }
@@ -117,13 +120,13 @@ class backup_runner final : public backup_taker {
 
    private:
     loop_bridge& bridge_;
-    std::shared_ptr<synod::detail::disk_state> disk_;
+    std::shared_ptr<runtime::disk_state> disk_;
   };
 
   void await_full_snapshot(std::string const& path) {
     for (bool is_full = false;; pause()) {
       on_loop(path, [&] {
-        auto* const disk = synod::detail::disk_of(node_.state());
+        auto* const disk = runtime::disk_of(node_.state());
         is_full = disk == nullptr || disk->request_full_snapshot();
         if (!is_full) node_.wake();
       });
@@ -133,30 +136,32 @@ class backup_runner final : public backup_taker {
 
   /// Finds what would make the backup fail, before anything has changed.
   void prepare_to_seal(std::string const& path, instant deadline) {
-    backup_output const probe{path};
+    adapters::detail::backup_output const probe{path};
     catch_up(path, deadline, false);
     for (bool is_supported = false;; pause()) {
       on_loop(path, [&] { is_supported = node_.state().protocol() >= one_history_version; });
       if (is_supported) return;
-      if (now() >= deadline) throw_backup_error(path, cannot_seal);
+      if (now() >= deadline)
+        adapters::detail::throw_backup_error(path, adapters::detail::cannot_seal);
     }
   }
   backup_info write(std::string const& path, duration timeout, bool is_final) {
     snapshot_pin const pin{*this, path};
     for (int attempt = 0; attempt < max_attempts; ++attempt) {
-      backup_output file{path};
+      adapters::detail::backup_output file{path};
       attempt == 0 ? catch_up(path, now() + timeout, is_final) : pause();
       await_full_snapshot(path);
       if (copy(path, file)) return file.publish([&] { on_loop(path, [] {}); });
     }
-    throw_backup_error(path,
-                       "new snapshots keep overtaking the backup; use a faster volume or reduce "
-                       "the write rate");
+    adapters::detail::throw_backup_error(
+        path,
+        "new snapshots keep overtaking the backup; use a faster volume or reduce "
+        "the write rate");
   }
   void catch_up(std::string const& path, instant deadline, bool is_final) {
     on_loop(path, [&] {
       if (!keeps_term_and_vote(node_.log().note(protocol_note).value_or("")))
-        throw_backup_error(path, "backups support Raft, Paxos and Zab only");
+        adapters::detail::throw_backup_error(path, "backups support Raft, Paxos and Zab only");
       barrier_.start(calls_, node_.new_order(), deadline, node_.current_metrics(), is_final);
       node_.wake();
     });
@@ -165,11 +170,12 @@ class backup_runner final : public backup_taker {
       on_loop(path, [&] {
         if (barrier_.is_pending()) return;
         obstacle = barrier_.obstacle(node_.current_metrics(), node_.state(), node_.log());
-        if (obstacle != nullptr && now() >= deadline) throw_backup_error(path, obstacle);
+        if (obstacle != nullptr && now() >= deadline)
+          adapters::detail::throw_backup_error(path, obstacle);
       });
     }
   }
-  bool copy(std::string const& path, backup_output& file) {
+  bool copy(std::string const& path, adapters::detail::backup_output& file) {
     std::optional<backup_source> source;
     on_loop(path, [&] {
       source.emplace(node_.log(), node_.current_metrics(), node_.nodes(), node_.program(),
@@ -181,7 +187,8 @@ class backup_runner final : public backup_taker {
       if (source->is_done()) return true;
       on_loop(path, [&] {
         bytes = source->next_frame();
-        if (node_.log().failure()) throw_backup_error(path, node_.log().last_error());
+        if (node_.log().failure())
+          adapters::detail::throw_backup_error(path, node_.log().last_error());
       });
     }
     return false;
@@ -201,6 +208,6 @@ std::shared_ptr<backup_taker> make_backup_runner(boost::asio::io_context& loop, 
   return std::make_shared<backup_runner<Node>>(loop, node, calls);
 }
 
-}  // namespace synod::inline SYNOD_ABI::adapters::detail
+}  // namespace synod::inline SYNOD_ABI::runtime
 
 #include "synod/base/detail/restore_macros.inc"

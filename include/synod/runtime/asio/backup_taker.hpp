@@ -14,7 +14,7 @@
 #include "synod/runtime/calls/outstanding_calls.hpp"
 #include "synod/store/backup_info.hpp"
 
-namespace synod::inline SYNOD_ABI::adapters::detail {
+namespace synod::inline SYNOD_ABI::runtime {
 
 /// Runs one backup at a time.
 class backup_taker {
@@ -36,6 +36,6 @@ template <class Node>
 std::shared_ptr<backup_taker> make_backup_runner(boost::asio::io_context& loop, Node& node,
                                                  outstanding_calls& calls);
 
-}  // namespace synod::inline SYNOD_ABI::adapters::detail
+}  // namespace synod::inline SYNOD_ABI::runtime
 
 #include "synod/base/detail/restore_macros.inc"

@@ -12,7 +12,7 @@
 
 #include "synod/base/abi.hpp"
 
-namespace synod::inline SYNOD_ABI::adapters::detail {
+namespace synod::inline SYNOD_ABI::runtime {
 
 /// Blocks asynchronous signals in this thread for a scope. A thread or process started meanwhile
 /// inherits the mask, so it is covered from its first instruction.
@@ -60,6 +60,6 @@ class discarded_sigpipe {
 #endif
 };
 
-}  // namespace synod::inline SYNOD_ABI::adapters::detail
+}  // namespace synod::inline SYNOD_ABI::runtime
 
 #include "synod/base/detail/restore_macros.inc"

@@ -12,12 +12,12 @@
 #include "synod/runtime/node/alarm_queue.hpp"
 #include "synod/wire/encryption.hpp"
 
-namespace synod::inline SYNOD_ABI::adapters::detail {
+namespace synod::inline SYNOD_ABI::runtime {
 
 class certificate_watch {
  public:
   /// `tls` is null, or outlives the watch.
-  certificate_watch(alarm_queue& alarms, encryption* tls) : alarms_(alarms), tls_(tls) {}
+  certificate_watch(alarm_queue& alarms, adapters::encryption* tls) : alarms_(alarms), tls_(tls) {}
 
   void start() {
     if (tls_ == nullptr) return;
@@ -37,10 +37,10 @@ class certificate_watch {
 
  private:
   alarm_queue& alarms_;
-  encryption* tls_;
+  adapters::encryption* tls_;
   alarm_queue::alarm alarm_{alarms_, [this] { start(); }};
 };
 
-}  // namespace synod::inline SYNOD_ABI::adapters::detail
+}  // namespace synod::inline SYNOD_ABI::runtime
 
 #include "synod/base/detail/restore_macros.inc"

@@ -19,7 +19,7 @@
 #include "synod/runtime/asio/loop_scheduler.hpp"
 #include "synod/runtime/asio/watch_forks.hpp"
 
-namespace synod::inline SYNOD_ABI::adapters::detail {
+namespace synod::inline SYNOD_ABI::runtime {
 
 /// Thread-safe. It remains usable after `stop`, so handles that share it may outlive their client.
 class client_loop {
@@ -73,6 +73,6 @@ class client_loop {
   std::thread thread_;
 };
 
-}  // namespace synod::inline SYNOD_ABI::adapters::detail
+}  // namespace synod::inline SYNOD_ABI::runtime
 
 #include "synod/base/detail/restore_macros.inc"

@@ -27,20 +27,21 @@
 #include "synod/runtime/asio/background_worker.hpp"
 #include "synod/runtime/shard/base/frozen_states.hpp"
 
-namespace synod::inline SYNOD_ABI::adapters::detail {
+namespace synod::inline SYNOD_ABI::runtime {
 
 /// A request is two pointers into the shared address space. A response is a length, then the bytes.
-class forked_child final : public synod::detail::sharding::forked_process {
-  using job_handler = synod::detail::sharding::job_handler;
+class forked_child final : public sharding::forked_process {
+  using job_handler = sharding::job_handler;
 
  public:
   /// Takes a killed child, whose destructor waits until all its memory is freed.
   using reaper = std::function<void(std::shared_ptr<background_worker>)>;
 
   /// Null if the system refuses a socket or a process.
-  static std::unique_ptr<forked_process> start(boost::asio::io_context& loop, reaper reap) {
+  static std::unique_ptr<sharding::forked_process> start(boost::asio::io_context& loop,
+                                                         reaper reap) {
     std::array<int, 2> ends{};
-    if (!open_socket_pair(ends)) return nullptr;
+    if (!adapters::detail::open_socket_pair(ends)) return nullptr;
     auto child = std::make_unique<forked_child>(loop, std::move(reap));
     boost::system::error_code failed;
     if (child->channel_->socket.assign(ends[0], failed)) {
@@ -138,6 +139,6 @@ class forked_child final : public synod::detail::sharding::forked_process {
   reaper reap_;
 };
 
-}  // namespace synod::inline SYNOD_ABI::adapters::detail
+}  // namespace synod::inline SYNOD_ABI::runtime
 
 #include "synod/base/detail/restore_macros.inc"

@@ -21,7 +21,7 @@
 #include "synod/runtime/asio/any_handler.hpp"
 #include "synod/runtime/wire/handshake_queue.hpp"
 
-namespace synod::inline SYNOD_ABI::adapters::detail {
+namespace synod::inline SYNOD_ABI::runtime {
 
 /// Whether the other side has closed, perhaps behind bytes that are still unread.
 inline bool has_hung_up(boost::asio::ip::tcp::socket& socket) noexcept {
@@ -95,6 +95,6 @@ class handshake_turn {
   bool is_waiting_ = false;
 };
 
-}  // namespace synod::inline SYNOD_ABI::adapters::detail
+}  // namespace synod::inline SYNOD_ABI::runtime
 
 #include "synod/base/detail/restore_macros.inc"

@@ -19,7 +19,7 @@
 #include "synod/base/abi.hpp"
 #include "synod/runtime/asio/any_handler.hpp"
 
-namespace synod::inline SYNOD_ABI::adapters::detail {
+namespace synod::inline SYNOD_ABI::runtime {
 
 /// Once a second, or less often if it is slow, for as long as the result is kept.
 inline std::shared_ptr<void> keep_heap_trimmed([[maybe_unused]] boost::asio::io_context& loop) {
@@ -47,6 +47,6 @@ inline std::shared_ptr<void> keep_heap_trimmed([[maybe_unused]] boost::asio::io_
 #endif
 }
 
-}  // namespace synod::inline SYNOD_ABI::adapters::detail
+}  // namespace synod::inline SYNOD_ABI::runtime
 
 #include "synod/base/detail/restore_macros.inc"

@@ -16,7 +16,7 @@
 #include "synod/base/detail/linkage.hpp"
 #include "synod/runtime/asio/loop_host.hpp"
 
-namespace synod::inline SYNOD_ABI::adapters::detail {
+namespace synod::inline SYNOD_ABI::runtime {
 
 /// `make(loop)` gives the host, a std::shared_ptr, and may throw.
 class host_runner {
@@ -57,7 +57,7 @@ class host_runner {
   std::shared_ptr<loop_host> host_;
 };
 
-}  // namespace synod::inline SYNOD_ABI::adapters::detail
+}  // namespace synod::inline SYNOD_ABI::runtime
 
 #if !defined(SYNOD_SEPARATE_COMPILATION)
 #include "synod/runtime/asio/host_runner.ipp"

@@ -7,7 +7,7 @@
 #include "synod/runtime/asio/host_runner.hpp"
 #include "synod/runtime/asio/watch_forks.hpp"
 
-namespace synod::inline SYNOD_ABI::adapters::detail {
+namespace synod::inline SYNOD_ABI::runtime {
 
 SYNOD_INLINE host_runner::own_loop::own_loop() : loop(1), work(loop.get_executor()) {}
 SYNOD_INLINE host_runner::own_loop::~own_loop() = default;
@@ -56,4 +56,4 @@ SYNOD_INLINE void host_runner::ignore_broken_pipes() noexcept {
   pthread_sigmask(SIG_BLOCK, &pipes, nullptr);
 }
 
-}  // namespace synod::inline SYNOD_ABI::adapters::detail
+}  // namespace synod::inline SYNOD_ABI::runtime

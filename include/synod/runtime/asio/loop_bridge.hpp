@@ -15,7 +15,7 @@
 #include "synod/base/abi.hpp"
 #include "synod/runtime/asio/any_handler.hpp"
 
-namespace synod::inline SYNOD_ABI::adapters::detail {
+namespace synod::inline SYNOD_ABI::runtime {
 
 class loop_bridge {
  public:
@@ -67,6 +67,6 @@ class loop_bridge {
   std::shared_ptr<shared_state> state_ = std::make_shared<shared_state>();
 };
 
-}  // namespace synod::inline SYNOD_ABI::adapters::detail
+}  // namespace synod::inline SYNOD_ABI::runtime
 
 #include "synod/base/detail/restore_macros.inc"

@@ -20,12 +20,12 @@
 #include "synod/runtime/asio/loop_scheduler.hpp"
 #include "synod/service/detail/service_error.hpp"
 
-namespace synod::inline SYNOD_ABI::adapters::detail {
+namespace synod::inline SYNOD_ABI::runtime {
 
 /// From any thread. The owner is kept alive during the task, which is dropped if it is gone.
 template <class Owner>
 void post_while_alive(boost::asio::io_context& loop, std::weak_ptr<Owner> owner, auto task) {
-  detail::post_to(loop, [weak = std::move(owner), run = std::move(task)] {
+  runtime::post_to(loop, [weak = std::move(owner), run = std::move(task)] {
     if (auto const alive = weak.lock()) run();
   });
 }
@@ -83,7 +83,7 @@ class loop_host {
   mutable std::mutex failure_mutex_;
 };
 
-}  // namespace synod::inline SYNOD_ABI::adapters::detail
+}  // namespace synod::inline SYNOD_ABI::runtime
 
 #if !defined(SYNOD_SEPARATE_COMPILATION)
 #include "synod/runtime/asio/loop_host.ipp"

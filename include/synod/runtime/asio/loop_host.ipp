@@ -7,7 +7,7 @@
 #include "synod/runtime/asio/loop_host.hpp"
 #include "synod/runtime/wire/single_line.hpp"
 
-namespace synod::inline SYNOD_ABI::adapters::detail {
+namespace synod::inline SYNOD_ABI::runtime {
 
 SYNOD_INLINE loop_host::loop_host(boost::asio::io_context& loop,
                                   std::function<void(std::string_view)> events)
@@ -43,4 +43,4 @@ SYNOD_INLINE void loop_host::fail(std::string const& why, failure_kind kind) {
   post_while_alive(loop_, weak_loop_host(), [this] { stop(); });
 }
 
-}  // namespace synod::inline SYNOD_ABI::adapters::detail
+}  // namespace synod::inline SYNOD_ABI::runtime

@@ -16,14 +16,14 @@
 #include "synod/runtime/asio/any_handler.hpp"
 #include "synod/service/detail/scheduler.hpp"
 
-namespace synod::inline SYNOD_ABI::adapters::detail {
+namespace synod::inline SYNOD_ABI::runtime {
 
 class loop_scheduler final : public synod::detail::scheduler,
                              public std::enable_shared_from_this<loop_scheduler> {
  public:
   explicit loop_scheduler(boost::asio::io_context& loop);
 
-  instant now() const override { return lease_clock_now(); }
+  instant now() const override { return adapters::detail::lease_clock_now(); }
   bool can_block() const override { return !loop_.get_executor().running_in_this_thread(); }
   synod::detail::process_identity identity() const override { return current_identity(); }
   /// In the loop's thread.
@@ -42,7 +42,7 @@ class loop_scheduler final : public synod::detail::scheduler,
   synod::detail::process_identity identity_;
 };
 
-}  // namespace synod::inline SYNOD_ABI::adapters::detail
+}  // namespace synod::inline SYNOD_ABI::runtime
 
 #if !defined(SYNOD_SEPARATE_COMPILATION)
 #include "synod/runtime/asio/loop_scheduler.ipp"

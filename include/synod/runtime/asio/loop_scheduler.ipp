@@ -13,7 +13,7 @@
 
 #include "synod/runtime/asio/loop_scheduler.hpp"
 
-namespace synod::inline SYNOD_ABI::adapters::detail {
+namespace synod::inline SYNOD_ABI::runtime {
 
 SYNOD_INLINE loop_scheduler::loop_scheduler(boost::asio::io_context& loop)
     : loop_(loop), alarm_(loop) {
@@ -47,7 +47,7 @@ SYNOD_INLINE void loop_scheduler::arm() {
   auto const due = next_timer();
   if (!due) return;
   alarm_.expires_after(to_chrono(std::min(*due - now(), hours(1))));
-  detail::wait_on(alarm_, [weak = weak_from_this()](boost::system::error_code cancelled) {
+  runtime::wait_on(alarm_, [weak = weak_from_this()](boost::system::error_code cancelled) {
     auto const self = weak.lock();
     if (cancelled || !self) return;
     self->on_earlier_timer();  // first, because a callback may throw
@@ -55,6 +55,6 @@ SYNOD_INLINE void loop_scheduler::arm() {
   });
 }
 
-}  // namespace synod::inline SYNOD_ABI::adapters::detail
+}  // namespace synod::inline SYNOD_ABI::runtime
 
 #include "synod/base/detail/restore_macros.inc"

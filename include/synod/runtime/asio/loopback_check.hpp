@@ -12,10 +12,10 @@
 #include "synod/runtime/asio/name_lookup.hpp"
 #include "synod/wire/peer_address.hpp"
 
-namespace synod::inline SYNOD_ABI::adapters::detail {
+namespace synod::inline SYNOD_ABI::runtime {
 
 /// Blocks while it resolves the host. One that cannot be resolved cannot be bound either.
-inline bool is_loopback(boost::asio::io_context& loop, peer_address const& at) {
+inline bool is_loopback(boost::asio::io_context& loop, adapters::peer_address const& at) {
   auto const found = boost::asio::use_service<lookup_service>(loop).look_up(at.host, at.port);
   return std::all_of(found.endpoints.begin(), found.endpoints.end(), [](auto const& each) {
     namespace ip = boost::asio::ip;
@@ -27,12 +27,13 @@ inline bool is_loopback(boost::asio::io_context& loop, peer_address const& at) {
 }
 
 /// `authentication` names the options that would protect the listener.
-inline std::string open_listener_text(peer_address const& at, std::string const& authentication) {
+inline std::string open_listener_text(adapters::peer_address const& at,
+                                      std::string const& authentication) {
   return to_text(at) + " is not a loopback address, and would serve anyone who reaches it. Set " +
          authentication + ", or declare that everyone on that network is trusted with " +
          "`trusts_network`";
 }
 
-}  // namespace synod::inline SYNOD_ABI::adapters::detail
+}  // namespace synod::inline SYNOD_ABI::runtime
 
 #include "synod/base/detail/restore_macros.inc"

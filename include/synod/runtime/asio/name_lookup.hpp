@@ -30,7 +30,7 @@
 #include "synod/runtime/asio/blocked_signals.hpp"
 #include "synod/runtime/asio/sockets.hpp"
 
-namespace synod::inline SYNOD_ABI::adapters::detail {
+namespace synod::inline SYNOD_ABI::runtime {
 
 /// An error, or at least one endpoint, without duplicates and in the system's order of preference.
 struct lookup_result {
@@ -195,6 +195,6 @@ class name_lookup {
   std::weak_ptr<lookup_request> request_;
 };
 
-}  // namespace synod::inline SYNOD_ABI::adapters::detail
+}  // namespace synod::inline SYNOD_ABI::runtime
 
 #include "synod/base/detail/restore_macros.inc"

@@ -20,7 +20,7 @@
 #include "synod/runtime/asio/tcp_network.hpp"
 #include "synod/runtime/node/alarm_queue.hpp"
 
-namespace synod::inline SYNOD_ABI::adapters::detail {
+namespace synod::inline SYNOD_ABI::runtime {
 
 class node_runner final : public node_driver, public std::enable_shared_from_this<node_runner> {
  public:
@@ -34,9 +34,9 @@ class node_runner final : public node_driver, public std::enable_shared_from_thi
     auto const since = std::chrono::system_clock::now().time_since_epoch();
     return static_cast<std::uint64_t>(since / std::chrono::milliseconds{1});
   }
-  instant lease_clock() const noexcept override { return lease_clock_now(); }
+  instant lease_clock() const noexcept override { return adapters::detail::lease_clock_now(); }
   std::uint64_t random_bits() override { return adapters::random_bits(); }
-  std::shared_ptr<peer_network> make_network(peer_options const& options,
+  std::shared_ptr<peer_network> make_network(adapters::peer_options const& options,
                                              link_events& events) override {
     return std::make_shared<tcp_network>(loop_, options, events);
   }
@@ -85,6 +85,6 @@ struct runner_owner {
   std::shared_ptr<node_runner> runner;
 };
 
-}  // namespace synod::inline SYNOD_ABI::adapters::detail
+}  // namespace synod::inline SYNOD_ABI::runtime
 
 #include "synod/base/detail/restore_macros.inc"

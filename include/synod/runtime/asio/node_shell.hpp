@@ -22,7 +22,7 @@
 #include "synod/runtime/node/status_text.hpp"
 #include "synod/wire/encryption.hpp"
 
-namespace synod::inline SYNOD_ABI::adapters::detail {
+namespace synod::inline SYNOD_ABI::runtime {
 
 /// What the status pages show.
 class status_source {
@@ -30,7 +30,7 @@ class status_source {
   virtual std::string prometheus_text() const = 0;
   /// Why `/readyz` fails; empty if it succeeds.
   virtual std::string unready() const = 0;
-  virtual status_report tables() const = 0;
+  virtual detail::status_report tables() const = 0;
 
  protected:
   ~status_source() = default;
@@ -47,7 +47,7 @@ class node_shell {
         id_(options.id),
         status_address_(options.status),
         warn_(std::move(warn)),
-        tls_(detail::open(options.tls, true, warn_)),
+        tls_(runtime::open(options.tls, true, warn_)),
         trimmer_(options.memory_bytes != 0 ? keep_heap_trimmed(loop) : nullptr),
         client_address_(options.clients),
         trusts_network_(options.trusts_network),
@@ -56,17 +56,17 @@ class node_shell {
   /// It outlives the shell.
   void follow(access_requirement const* access) noexcept { access_ = access; }
   /// What the status port may show of it.
-  status_report for_anyone(status_report all) const {
+  detail::status_report for_anyone(detail::status_report all) const {
     if (hides_names()) remove_names(all);
     return all;
   }
 
   /// Null without TLS.
-  std::shared_ptr<encryption> const& tls() const noexcept { return tls_; }
+  std::shared_ptr<adapters::encryption> const& tls() const noexcept { return tls_; }
 
   /// Call it before the directory records the node's ID: a wrong one usually shows as another
   /// node's address.
-  void probe(peer_address const& own, char const* option) const {
+  void probe(adapters::peer_address const& own, char const* option) const {
     require_protection(option, own);
     if (!client_address_.empty())
       require_protection("clients", read_address("clients", client_address_));
@@ -82,13 +82,13 @@ class node_shell {
     auto const page = [this, &node] {
       return page_of(for_anyone(node.tables()), cluster_, id_, node.unready());
     };
-    pages_ = std::make_shared<status_pages>(
-        loop_, status_pages::host{
+    pages_ = std::make_shared<adapters::status_pages>(
+        loop_, adapters::status_pages::host{
                    .metrics = [this, &node] { return node.prometheus_text() + own_metrics(); },
                    .unready = [&node] { return node.unready(); },
                    .page = page,
                    .warn = warn_});
-    peer_address const at = read_address("status", status_address_);
+    adapters::peer_address const at = read_address("status", status_address_);
     if (!trusts_network_ && !hides_names() && is_loopback(loop_, at)) pages_->require_host(at.host);
     if (auto const why = pages_->listen(at)) refuse("status", *why, failure_kind::address);
   }
@@ -101,12 +101,12 @@ class node_shell {
   }
 
  private:
-  void require_protection(char const* option, peer_address const& at) const {
+  void require_protection(char const* option, adapters::peer_address const& at) const {
     if (!tls_ && !trusts_network_ && !is_loopback(loop_, at))
       refuse(option, open_listener_text(at, "`tls`"));
   }
   std::string own_metrics() const {
-    metrics_writer out;
+    detail::metrics_writer out;
     if (tls_) {
       out.add("certificates_last_reload_successful",
               "0 while the TLS files are unusable and the previous ones apply.",
@@ -123,15 +123,15 @@ class node_shell {
   std::uint64_t id_;
   std::string status_address_;
   std::function<void(std::string_view)> warn_;
-  std::shared_ptr<encryption> tls_;
+  std::shared_ptr<adapters::encryption> tls_;
   std::shared_ptr<void> trimmer_;  // otherwise the heap is the program's business
-  std::shared_ptr<status_pages> pages_;
+  std::shared_ptr<adapters::status_pages> pages_;
   std::string client_address_;
   access_requirement const* access_ = nullptr;
   bool trusts_network_;
   bool shows_names_;
 };
 
-}  // namespace synod::inline SYNOD_ABI::adapters::detail
+}  // namespace synod::inline SYNOD_ABI::runtime
 
 #include "synod/base/detail/restore_macros.inc"

@@ -28,7 +28,7 @@
 #include "synod/runtime/node/node_probe.hpp"
 #include "synod/runtime/node/recovery_file.hpp"
 
-namespace synod::inline SYNOD_ABI::adapters::detail {
+namespace synod::inline SYNOD_ABI::runtime {
 
 /// Blocks for a few seconds at most. Fails if a node of the cluster runs at one of `addresses`,
 /// which are lists of nodes, or may do so. `node` is null for a tool, which has no certificates.
@@ -36,12 +36,12 @@ inline maybe_error check_that_none_runs(std::string const& cluster, std::string 
                                         std::string const& addresses,
                                         service_options const* node = nullptr) {
   auto const tls = node != nullptr ? open(node->tls, true, [](std::string_view) {}) : nullptr;
-  std::vector<peer_location> const targets = probe_targets(addresses);
+  std::vector<adapters::peer_location> const targets = probe_targets(addresses);
   std::size_t missing = targets.size();
   probe_result worst;
   boost::asio::io_context loop;
   auto const runner = std::make_shared<node_runner>(loop);
-  peer_options options;
+  adapters::peer_options options;
   options.encryption = tls.get();
   node_probe probe{
       runner->node(), options, cluster, protocol, targets, [&](probe_result const& one) {
@@ -74,7 +74,7 @@ inline std::vector<std::byte> recovery_file_bytes(std::string const& path) {
   std::error_code wrong;
   std::uintmax_t const size = std::filesystem::file_size(path, wrong);
   if (wrong) throw_file_error(path, wrong.message());
-  if (size > synod::detail::max_recovery_file_bytes) throw_file_error(path, "larger than 256 MiB");
+  if (size > runtime::max_recovery_file_bytes) throw_file_error(path, "larger than 256 MiB");
   std::vector<std::byte> bytes(static_cast<std::size_t>(size));
   std::FILE* const file = std::fopen(path.c_str(), "rbe");
   if (file == nullptr) throw_file_error(path, std::generic_category().message(errno));
@@ -85,7 +85,7 @@ inline std::vector<std::byte> recovery_file_bytes(std::string const& path) {
 
 template <class Record>
 Record read_recovery_file(std::string const& path) {
-  auto record = synod::detail::from_recovery_file<Record>(recovery_file_bytes(path));
+  auto record = runtime::from_recovery_file<Record>(recovery_file_bytes(path));
   if (!record) throw_file_error(path, record.error().what);
   return *std::move(record);
 }
@@ -95,11 +95,11 @@ template <class Record>
 void write_recovery_file(std::string const& path, Record const& record) {
   if (std::error_code unknown; std::filesystem::exists(path, unknown)) {
     std::vector<std::byte> const old = recovery_file_bytes(path);
-    auto const title = synod::detail::file_title<Record>();
+    auto const title = runtime::file_title<Record>();
     if (!old.empty() && std::ranges::mismatch(title, old).in1 != title.end())
       throw_file_error(path, "exists, and is another kind of file");
   }
-  std::vector<std::byte> const bytes = synod::detail::to_recovery_file(record);
+  std::vector<std::byte> const bytes = runtime::to_recovery_file(record);
   std::FILE* const file = std::fopen(path.c_str(), "wbe");
   int failure = file != nullptr && std::fwrite(bytes.data(), 1, bytes.size(), file) == bytes.size()
                     ? 0
@@ -109,7 +109,7 @@ void write_recovery_file(std::string const& path, Record const& record) {
     throw_file_error(path, "cannot be written: " + std::generic_category().message(failure));
 }
 
-}  // namespace synod::inline SYNOD_ABI::adapters::detail
+}  // namespace synod::inline SYNOD_ABI::runtime
 
 #endif
 

@@ -22,7 +22,7 @@
 #include "synod/runtime/asio/sockets.hpp"
 #include "synod/wire/peer_address.hpp"
 
-namespace synod::inline SYNOD_ABI::adapters::detail {
+namespace synod::inline SYNOD_ABI::runtime {
 
 class peer_acceptor {
  public:
@@ -32,7 +32,7 @@ class peer_acceptor {
   explicit peer_acceptor(boost::asio::io_context& loop) : loop_(loop) {}
 
   /// Binds every address of the host that this system has. Returns the error, if any.
-  std::optional<std::string> listen(peer_address const& at) {
+  std::optional<std::string> listen(adapters::peer_address const& at) {
     stop();
     std::string const prefix = "cannot listen on " + to_text(at) + ": ";
     auto const found = boost::asio::use_service<lookup_service>(loop_).look_up(at.host, at.port);
@@ -99,6 +99,6 @@ class peer_acceptor {
   std::vector<boost::asio::steady_timer> pauses_;  // one for each acceptor
 };
 
-}  // namespace synod::inline SYNOD_ABI::adapters::detail
+}  // namespace synod::inline SYNOD_ABI::runtime
 
 #include "synod/base/detail/restore_macros.inc"

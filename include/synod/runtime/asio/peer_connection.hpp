@@ -26,7 +26,7 @@
 #include "synod/wire/encryption.hpp"
 #include "synod/wire/peer_options.hpp"
 
-namespace synod::inline SYNOD_ABI::adapters::detail {
+namespace synod::inline SYNOD_ABI::runtime {
 
 /// Owned by its pending operations and by whoever keeps it. The owner hears
 ///   on_frame(connection, kind, body) -> optional<error>   a whole frame; an error ends the
@@ -42,8 +42,8 @@ class peer_connection final : public peer_link,
   using error_code = boost::system::error_code;
 
   /// `tls`: none where the connection is plain.
-  peer_connection(Owner& owner, tcp::socket socket, peer_options const& chosen, link_stage first,
-                  std::unique_ptr<encrypted_stream> tls)
+  peer_connection(Owner& owner, tcp::socket socket, adapters::peer_options const& chosen,
+                  link_stage first, std::unique_ptr<adapters::encrypted_stream> tls)
       : peer_link(chosen, first),
         owner_(owner),
         socket_(std::move(socket)),
@@ -191,7 +191,7 @@ class peer_connection final : public peer_link,
   /// A link between nodes keeps them for as long as it uses them.
   void release_large_output() noexcept {
     if (!is_writing_ && writing_.capacity() > kept_memory) writing_.release();
-    for (byte_buffer* const each : {&out_, tls_ ? &tls_->to_send : &out_}) {
+    for (adapters::byte_buffer* const each : {&out_, tls_ ? &tls_->to_send : &out_}) {
       if (each->empty() && each->capacity() > kept_memory) each->release();
     }
   }
@@ -260,7 +260,7 @@ class peer_connection final : public peer_link,
   }
 
   /// What the socket takes next. Frames wait for as long as TLS does not know the other side.
-  byte_buffer& next_bytes() {
+  adapters::byte_buffer& next_bytes() {
     if (!tls_) return out_;
     if (!out_.empty() && tls_->is_open() && refused_.empty()) {
       tls_->send(out_.bytes());
@@ -271,7 +271,7 @@ class peer_connection final : public peer_link,
 
   void write() {
     if (stage == link_stage::closed || is_writing_) return;
-    byte_buffer& next = next_bytes();
+    adapters::byte_buffer& next = next_bytes();
     if (next.empty()) return;
     is_writing_ = sent_ = true;
     has_written_much_ |= next.size() > large_frame;
@@ -360,13 +360,13 @@ class peer_connection final : public peer_link,
 
   Owner& owner_;
   tcp::socket socket_;
-  std::unique_ptr<encrypted_stream> tls_;
+  std::unique_ptr<adapters::encrypted_stream> tls_;
   boost::asio::steady_timer timer_;
   std::optional<boost::asio::steady_timer> lane_timer_;
-  byte_buffer sealed_;   // as it comes from the socket, where that is not what was said
+  adapters::byte_buffer sealed_;  // as it comes from the socket, where that is not what was said
   std::string refused_;  // why TLS would not go on: the other side is to read that, and to close
-  byte_buffer in_;
-  byte_buffer writing_;  // is being written
+  adapters::byte_buffer in_;
+  adapters::byte_buffer writing_;  // is being written
   std::size_t needed_ = 0;
   std::uint64_t taken_ = 0;
   std::size_t read_bytes_ = small_read;
@@ -383,6 +383,6 @@ class peer_connection final : public peer_link,
   bool is_woken_ = false;
 };
 
-}  // namespace synod::inline SYNOD_ABI::adapters::detail
+}  // namespace synod::inline SYNOD_ABI::runtime
 
 #include "synod/base/detail/restore_macros.inc"

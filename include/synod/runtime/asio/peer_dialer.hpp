@@ -21,7 +21,7 @@
 #include "synod/wire/peer_address.hpp"
 #include "synod/wire/peer_options.hpp"
 
-namespace synod::inline SYNOD_ABI::adapters::detail {
+namespace synod::inline SYNOD_ABI::runtime {
 
 /// Each dial ends in the owner's on_dialled(node, socket), on_dial_failed(node, reason) or, if this
 /// host is the cause, on_local_shortage(node, reason). The name is looked up for every dial.
@@ -31,7 +31,8 @@ class peer_dialer {
   using tcp = boost::asio::ip::tcp;
   using error_code = boost::system::error_code;
 
-  peer_dialer(boost::asio::io_context& loop, peer_location to, peer_options const& chosen)
+  peer_dialer(boost::asio::io_context& loop, adapters::peer_location to,
+              adapters::peer_options const& chosen)
       : to_(std::move(to)),
         longest_dial_(chosen.hello_timeout),
         lookup_(loop),
@@ -39,7 +40,7 @@ class peer_dialer {
         timer_(loop) {}
 
   /// The next dial goes there; not while one is under way.
-  void redirect(peer_address const& at) { to_.at = at; }
+  void redirect(adapters::peer_address const& at) { to_.at = at; }
 
   void dial(std::shared_ptr<Owner> const& owner) {
     if (is_stopped_) return;
@@ -113,7 +114,7 @@ class peer_dialer {
     owner->on_dial_failed(to_.node, prefix + (is_late ? "timed out" : failed.message()));
   }
 
-  peer_location to_;
+  adapters::peer_location to_;
   duration longest_dial_;
   name_lookup lookup_;
   tcp_connector connector_;
@@ -123,6 +124,6 @@ class peer_dialer {
   bool is_stopped_ = false;
 };
 
-}  // namespace synod::inline SYNOD_ABI::adapters::detail
+}  // namespace synod::inline SYNOD_ABI::runtime
 
 #include "synod/base/detail/restore_macros.inc"

@@ -12,14 +12,14 @@
 #include "synod/runtime/asio/sharded_host.hpp"
 #include "synod/runtime/shard/calls/shard_client.hpp"
 
-namespace synod::inline SYNOD_ABI::adapters::detail {
+namespace synod::inline SYNOD_ABI::runtime {
 
 class sharded_client_host final : public sharded_host {
  public:
   sharded_client_host(boost::asio::io_context& loop, client_options const& options,
                       sharding::local_program const& machine)
       : sharded_host(loop, options.events),
-        tls_(detail::open(options.tls, false, event_sink())),
+        tls_(runtime::open(options.tls, false, event_sink())),
         runner_(std::make_shared<node_runner>(loop)),
         client_(runner_->node(), host_timers(), with_own_events(options), machine, tls_.get()) {
     client_.start();
@@ -35,7 +35,7 @@ class sharded_client_host final : public sharded_host {
 
   void end() noexcept override { client_.stop(); }
 
-  std::shared_ptr<encryption> tls_;
+  std::shared_ptr<adapters::encryption> tls_;
   std::shared_ptr<node_runner> runner_;
   sharding::shard_client client_;
 };
@@ -47,6 +47,6 @@ std::shared_ptr<loop_host> start_sharded_client(boost::asio::io_context& loop,
   return std::make_shared<Host>(loop, options, machine);
 }
 
-}  // namespace synod::inline SYNOD_ABI::adapters::detail
+}  // namespace synod::inline SYNOD_ABI::runtime
 
 #include "synod/base/detail/restore_macros.inc"

@@ -20,9 +20,7 @@
 #include "synod/service/sharded_metrics.hpp"
 #include "synod/service/sharded_options.hpp"
 
-namespace synod::inline SYNOD_ABI::adapters::detail {
-
-namespace sharding = synod::detail::sharding;
+namespace synod::inline SYNOD_ABI::runtime {
 
 class sharded_host : public loop_host, public std::enable_shared_from_this<sharded_host> {
  public:
@@ -60,6 +58,6 @@ template <class Host>
 std::shared_ptr<loop_host> start_sharded_client(boost::asio::io_context&, client_options const&,
                                                 sharding::local_program const& machine);
 
-}  // namespace synod::inline SYNOD_ABI::adapters::detail
+}  // namespace synod::inline SYNOD_ABI::runtime
 
 #include "synod/base/detail/restore_macros.inc"

@@ -34,7 +34,7 @@
 #include "synod/runtime/shard/network/node_network.hpp"
 #include "synod/runtime/shard/node/running_node.hpp"
 
-namespace synod::inline SYNOD_ABI::adapters::detail {
+namespace synod::inline SYNOD_ABI::runtime {
 
 class sharded_node_host final : public sharded_node_base, private status_source {
  public:
@@ -90,28 +90,31 @@ class sharded_node_host final : public sharded_node_base, private status_source 
 
   void open_storage() {
     if (options_.data == in_memory) {
-      storage_ = std::make_unique<sharding::memory_storage>(random_bits());
+      storage_ = std::make_unique<sharding::memory_storage>(adapters::random_bits());
       return;
     }
     auto const on_progress = [this] {
       post_while_running([this] { node_->on_storage_progress(); });
     };
     std::string why;
-    auto opened = open_shared_log(options_.data, {options_.cluster, {options_.id}},
-                                  {.entropy = random_bits(), .on_progress = on_progress}, why);
+    auto opened = adapters::open_shared_log(
+        options_.data, {options_.cluster, {options_.id}},
+        {.entropy = adapters::random_bits(), .on_progress = on_progress}, why);
     if (!opened) refuse("data", why, failure_kind::data);
     storage_ = std::move(opened).value();
   }
 
   sharding::shard_workers workers() {
     using sharding::group_sessions;
-    return {{[this](task work, task then) { run_in_background(std::move(work), std::move(then)); },
-             [this] { return fork(); }},
-            [] { return std::make_unique<background_hasher<sharding::group_machine>>(); },
-            [this](snapshot_target<group_sessions>& target, group_sessions like) {
-              return std::make_unique<background_snapshots<group_sessions, thread_background>>(
-                  loop_, target, std::move(like));
-            }};
+    return {
+        {[this](task work, task then) { run_in_background(std::move(work), std::move(then)); },
+         [this] { return fork(); }},
+        [] { return std::make_unique<background_hasher<sharding::group_machine>>(); },
+        [this](snapshot_target<sharding::group_sessions>& target, sharding::group_sessions like) {
+          return std::make_unique<
+              background_snapshots<sharding::group_sessions, thread_background>>(loop_, target,
+                                                                                 std::move(like));
+        }};
   }
   void run_in_background(task work, task then) {
     if (!worker_) {
@@ -133,7 +136,7 @@ class sharded_node_host final : public sharded_node_base, private status_source 
   }
 
   std::string unready() const override { return certificates_.unready(node_->unready()); }
-  status_report tables() const override { return node_->status(); }
+  detail::status_report tables() const override { return node_->status(); }
 
   sharded_metrics network_metrics() const {
     sharded_metrics all = node_->network().metrics();
@@ -154,7 +157,7 @@ class sharded_node_host final : public sharded_node_base, private status_source 
 
   std::string prometheus_text() const override {
     sharded_metrics const all = network_metrics();
-    metrics_writer out;
+    detail::metrics_writer out;
     synod::detail::write_connections(out, all, all);
     out.add("map_version", "Version of this node's shard map; 0 until a joining node is added.",
             all.map_version);
@@ -234,6 +237,6 @@ std::shared_ptr<loop_host> start_sharded_node(boost::asio::io_context& loop,
   return host;
 }
 
-}  // namespace synod::inline SYNOD_ABI::adapters::detail
+}  // namespace synod::inline SYNOD_ABI::runtime
 
 #include "synod/base/detail/restore_macros.inc"

@@ -30,7 +30,7 @@
 #include "synod/runtime/node/disk_state.hpp"
 #include "synod/runtime/node/snapshot_worker.hpp"
 
-namespace synod::inline SYNOD_ABI::adapters {
+namespace synod::inline SYNOD_ABI::runtime {
 
 /// The bytes come through a socket, a part for each `read`; who saves waits meanwhile. It runs
 /// at a lower priority, so that it does not keep the loop waiting where cores are few.
@@ -57,7 +57,7 @@ class snapshot_saver : public std::enable_shared_from_this<snapshot_saver> {
   template <class Machine>
   void begin(Machine const& machine) {
     std::array<int, 2> ends{};
-    if (!detail::open_socket_pair(ends)) return end();
+    if (!adapters::detail::open_socket_pair(ends)) return end();
     boost::system::error_code failed;
     from_.assign(ends[0], failed);
     if (failed) {
@@ -65,12 +65,12 @@ class snapshot_saver : public std::enable_shared_from_this<snapshot_saver> {
       return end();
     }
     int const to = ends[1];
-    if (!detail::has_frozen_view(machine))
+    if (!runtime::has_frozen_view(machine))
       return worker_.start_child(to,
-                                 [&] { send(detail::saved_view<Machine const&>{machine}, to); });
-    bool const is_urgent = synod::detail::disk_of(machine) != nullptr;  // commands may wait for it
+                                 [&] { send(runtime::saved_view<Machine const&>{machine}, to); });
+    bool const is_urgent = runtime::disk_of(machine) != nullptr;  // commands may wait for it
     auto const start = [&](auto view) { begin_thread(std::move(view), to, is_urgent); };
-    if (!detail::runs_without_exception([&] { detail::with_frozen_view(machine, start); }))
+    if (!runtime::runs_without_exception([&] { runtime::with_frozen_view(machine, start); }))
       ::close(to);
   }
   /// Asks for the next part, unless that was done. Call it regularly: it kills a child that has
@@ -100,14 +100,14 @@ class snapshot_saver : public std::enable_shared_from_this<snapshot_saver> {
  private:
   /// It also destroys the view, which may take long.
   static void send(auto view, int to) {
-    stream_snapshot(view, [&](auto bytes, std::uint64_t) { return detail::send_all(to, bytes); });
+    stream_snapshot(view, [&](auto bytes, std::uint64_t) { return runtime::send_all(to, bytes); });
   }
   /// If saving throws, the reader sees an early end of the stream.
   template <class View>
   void begin_thread(View view, int to, bool is_urgent) {
     worker_.start_thread(
         [to, frozen = std::move(view)]() mutable {
-          detail::runs_without_exception([&] { send(std::move(frozen), to); });
+          runtime::runs_without_exception([&] { send(std::move(frozen), to); });
           ::close(to);
         },
         is_urgent);
@@ -129,7 +129,7 @@ class snapshot_saver : public std::enable_shared_from_this<snapshot_saver> {
     ended(total_ != 0 && came_ == total_);
   }
 
-  detail::background_worker worker_;
+  runtime::background_worker worker_;
   boost::asio::posix::stream_descriptor from_;
   listener hears_;
   std::vector<std::byte> buffer_;
@@ -139,6 +139,6 @@ class snapshot_saver : public std::enable_shared_from_this<snapshot_saver> {
   std::uint64_t came_ = 0;
 };
 
-}  // namespace synod::inline SYNOD_ABI::adapters
+}  // namespace synod::inline SYNOD_ABI::runtime
 
 #include "synod/base/detail/restore_macros.inc"

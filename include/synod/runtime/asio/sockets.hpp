@@ -22,7 +22,7 @@
 
 #include "synod/base/abi.hpp"
 
-namespace synod::inline SYNOD_ABI::adapters::detail {
+namespace synod::inline SYNOD_ABI::runtime {
 
 inline boost::system::error_code system_code(int number) noexcept {
   return {number, boost::system::system_category()};
@@ -176,6 +176,6 @@ boost::system::error_code enable_keep_alive(Socket& socket, keep_alive_timing co
   return system_code(is_set ? 0 : errno);
 }
 
-}  // namespace synod::inline SYNOD_ABI::adapters::detail
+}  // namespace synod::inline SYNOD_ABI::runtime
 
 #include "synod/base/detail/restore_macros.inc"

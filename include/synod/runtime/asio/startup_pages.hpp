@@ -12,12 +12,12 @@
 #include "synod/runtime/asio/status_pages.hpp"
 #include "synod/wire/peer_address.hpp"
 
-namespace synod::inline SYNOD_ABI::adapters::detail {
+namespace synod::inline SYNOD_ABI::runtime {
 
 /// Holds the address for as long as it exists. If that is taken, the node reports it later.
 class startup_pages {
  public:
-  explicit startup_pages(peer_address const& at) {
+  explicit startup_pages(adapters::peer_address const& at) {
     if (pages_->listen(at)) return;
     pages_->begin();
     thread_.start_thread([this] { loop_.run(); }, true);
@@ -37,11 +37,11 @@ class startup_pages {
   }
 
   boost::asio::io_context loop_{1};
-  std::shared_ptr<status_pages> pages_ =
-      std::make_shared<status_pages>(loop_, status_pages::host{no_metrics, unready});
+  std::shared_ptr<adapters::status_pages> pages_ = std::make_shared<adapters::status_pages>(
+      loop_, adapters::status_pages::host{no_metrics, unready});
   background_worker thread_;
 };
 
-}  // namespace synod::inline SYNOD_ABI::adapters::detail
+}  // namespace synod::inline SYNOD_ABI::runtime
 
 #include "synod/base/detail/restore_macros.inc"

@@ -17,7 +17,7 @@
 
 #include "synod/base/abi.hpp"
 
-namespace synod::inline SYNOD_ABI::adapters::detail {
+namespace synod::inline SYNOD_ABI::runtime {
 
 struct status_request {
   std::string_view method;
@@ -147,6 +147,6 @@ struct status_response {
   }
 };
 
-}  // namespace synod::inline SYNOD_ABI::adapters::detail
+}  // namespace synod::inline SYNOD_ABI::runtime
 
 #include "synod/base/detail/restore_macros.inc"

@@ -65,7 +65,7 @@ class status_pages : public std::enable_shared_from_this<status_pages> {
     if (open_.size() >= max_connections) open_.front()->close();
     auto const one = std::make_shared<request>(shared_from_this(), std::move(socket));
     one->timer.expires_after(longest);
-    detail::wait_on(one->timer, [weak = std::weak_ptr(one)](boost::system::error_code) {
+    runtime::wait_on(one->timer, [weak = std::weak_ptr(one)](boost::system::error_code) {
       if (auto const late = weak.lock()) late->close();
     });
     one->text.resize(max_request_bytes);
@@ -100,15 +100,15 @@ class status_pages : public std::enable_shared_from_this<status_pages> {
     auto const then = [one, filled](boost::system::error_code failed, std::size_t more) {
       if (failed) return;
       auto const head =
-          detail::parse_status_request({one->text.data(), filled + more}, max_request_bytes);
+          runtime::parse_status_request({one->text.data(), filled + more}, max_request_bytes);
       head ? respond(one, *head) : read(one, filled + more);
     };
     one->socket.async_read_some(
         boost::asio::buffer(one->text.data() + filled, max_request_bytes - filled),
-        detail::any_handler{then});
+        runtime::any_handler{then});
   }
-  static void respond(std::shared_ptr<request> const& one, detail::status_request const& head) {
-    detail::status_response const response = one->owner->response_to(head);
+  static void respond(std::shared_ptr<request> const& one, runtime::status_request const& head) {
+    runtime::status_response const response = one->owner->response_to(head);
     one->text = response.head() + (head.method == "HEAD" ? "" : response.body);
     auto const then = [one] {
       boost::system::error_code ignored;
@@ -117,22 +117,22 @@ class status_pages : public std::enable_shared_from_this<status_pages> {
       drain(one);
     };
     boost::asio::async_write(one->socket, boost::asio::buffer(std::as_const(one->text)),
-                             detail::any_handler{then});
+                             runtime::any_handler{then});
   }
   // Closing with unread input resets the connection, which can discard the response.
   static void drain(std::shared_ptr<request> const& one) {
     one->socket.async_read_some(boost::asio::buffer(one->text),
-                                detail::any_handler{[one](boost::system::error_code failed) {
+                                runtime::any_handler{[one](boost::system::error_code failed) {
                                   if (!failed) drain(one);
                                 }});
   }
 
-  detail::status_response response_to(detail::status_request const& head) const {
+  runtime::status_response response_to(runtime::status_request const& head) const {
     if (!head.rejection.empty()) return {head.rejection, ""};
     if (head.method != "GET" && head.method != "HEAD") return {"405 Method Not Allowed", ""};
     if (!host_.metrics) return {"503 Service Unavailable", "stopped\n"};
     if (required_host_ && (head.path == "/metrics" || head.path == "/") &&
-        !detail::names_this_host(head.host, *required_host_))
+        !runtime::names_this_host(head.host, *required_host_))
       return {"403 Forbidden", "unknown Host: use the address, or declare the network trusted\n"};
     if (head.path == "/metrics") return {"200 OK", host_.metrics()};
     if (head.path == "/" && host_.page) return {"200 OK", host_.page(), "text/html"};
@@ -140,14 +140,14 @@ class status_pages : public std::enable_shared_from_this<status_pages> {
     if (head.path != "/readyz") return {"404 Not Found", "/metrics, /livez or /readyz\n"};
     std::string const why = host_.unready();
     if (why.empty()) return {"200 OK", "ok\n"};
-    return {"503 Service Unavailable", detail::single_line(why) + '\n'};
+    return {"503 Service Unavailable", runtime::single_line(why) + '\n'};
   }
 
   host host_;
   std::optional<std::string> required_host_;
-  detail::peer_acceptor acceptor_;
+  runtime::peer_acceptor acceptor_;
   std::vector<request*> open_;  // the oldest first
-  report_once reports_;
+  runtime::report_once reports_;
 };
 
 }  // namespace synod::inline SYNOD_ABI::adapters

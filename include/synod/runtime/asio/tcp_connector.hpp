@@ -19,7 +19,7 @@
 #include "synod/runtime/asio/any_handler.hpp"
 #include "synod/runtime/asio/sockets.hpp"
 
-namespace synod::inline SYNOD_ABI::adapters::detail {
+namespace synod::inline SYNOD_ABI::runtime {
 
 /// Tries the addresses in order. The next attempt starts when one fails or stays silent for
 /// 250 ms (less if the timeout requires it); earlier attempts continue meanwhile.
@@ -140,6 +140,6 @@ class tcp_connector {
   std::weak_ptr<race> race_;
 };
 
-}  // namespace synod::inline SYNOD_ABI::adapters::detail
+}  // namespace synod::inline SYNOD_ABI::runtime
 
 #include "synod/base/detail/restore_macros.inc"

@@ -19,35 +19,36 @@
 #include "synod/runtime/node/node_driver.hpp"
 #include "synod/wire/encryption.hpp"
 
-namespace synod::inline SYNOD_ABI::adapters::detail {
+namespace synod::inline SYNOD_ABI::runtime {
 
 /// Makes a `tcp_network` accept the certificates of clients.
-class client_port_encryption final : public encryption {
+class client_port_encryption final : public adapters::encryption {
  public:
-  explicit client_port_encryption(encryption* tls) : tls_(tls) {}
-  std::unique_ptr<encrypted_stream> begin(link_side) override {
-    auto stream = begin_stream(tls_, link_side::from_client);
+  explicit client_port_encryption(adapters::encryption* tls) : tls_(tls) {}
+  std::unique_ptr<adapters::encrypted_stream> begin(adapters::link_side) override {
+    auto stream = adapters::begin_stream(tls_, adapters::link_side::from_client);
     if (stream) stream->is_from_client = true;
     return stream;
   }
 
  private:
-  encryption* tls_;
+  adapters::encryption* tls_;
 };
 
 class tcp_network final : public peer_network, public std::enable_shared_from_this<tcp_network> {
  public:
-  tcp_network(boost::asio::io_context& loop, peer_options const& options, link_events& events)
+  tcp_network(boost::asio::io_context& loop, adapters::peer_options const& options,
+              link_events& events)
       : loop_(loop), options_(options), events_(events), acceptor_(loop) {}
 
-  maybe_error listen(peer_address const& at) override {
+  maybe_error listen(adapters::peer_address const& at) override {
     if (auto const why = acceptor_.listen(at)) return service_error{*why, failure_kind::address};
     return std::nullopt;
   }
   std::uint16_t port() const override { return acceptor_.port(); }
   void start_accepting() override { acceptor_.accept(shared_from_this()); }
 
-  void dial(peer_location const& to) override {
+  void dial(adapters::peer_location const& to) override {
     auto& dialer = dialers_.try_emplace(to.node, loop_, to, options_).first->second;
     dialer.redirect(to.at);
     dialer.dial(shared_from_this());
@@ -63,8 +64,9 @@ class tcp_network final : public peer_network, public std::enable_shared_from_th
   // --- called by the acceptor and the dialers ---
 
   void on_accepted(boost::asio::ip::tcp::socket socket) {
-    events_.on_accepted(*connect(std::move(socket), link_stage::hello_awaited,
-                                 begin_stream(options_.encryption, link_side::from_node)));
+    events_.on_accepted(
+        *connect(std::move(socket), link_stage::hello_awaited,
+                 adapters::begin_stream(options_.encryption, adapters::link_side::from_node)));
   }
   void on_dialled(node_id node, boost::asio::ip::tcp::socket socket) {
     events_.on_dialled(
@@ -82,7 +84,7 @@ class tcp_network final : public peer_network, public std::enable_shared_from_th
 
  private:
   std::shared_ptr<peer_link> connect(boost::asio::ip::tcp::socket socket, link_stage stage,
-                                     std::unique_ptr<encrypted_stream> tls) {
+                                     std::unique_ptr<adapters::encrypted_stream> tls) {
     auto link = std::make_shared<peer_connection<link_events>>(events_, std::move(socket), options_,
                                                                stage, std::move(tls));
     link->begin();
@@ -90,12 +92,12 @@ class tcp_network final : public peer_network, public std::enable_shared_from_th
   }
 
   boost::asio::io_context& loop_;
-  peer_options options_;
+  adapters::peer_options options_;
   link_events& events_;
   peer_acceptor acceptor_;
   std::map<node_id, peer_dialer<tcp_network>> dialers_;
 };
 
-}  // namespace synod::inline SYNOD_ABI::adapters::detail
+}  // namespace synod::inline SYNOD_ABI::runtime
 
 #include "synod/base/detail/restore_macros.inc"

@@ -18,7 +18,7 @@
 #include "synod/runtime/asio/background_worker.hpp"
 #include "synod/runtime/asio/snapshot_saver.hpp"
 
-namespace synod::inline SYNOD_ABI::adapters::detail {
+namespace synod::inline SYNOD_ABI::runtime {
 
 class thread_background {
  public:
@@ -57,6 +57,6 @@ class thread_background {
   background_worker thread_;                                       // last, since a job may post
 };
 
-}  // namespace synod::inline SYNOD_ABI::adapters::detail
+}  // namespace synod::inline SYNOD_ABI::runtime
 
 #include "synod/base/detail/restore_macros.inc"

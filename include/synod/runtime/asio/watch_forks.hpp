@@ -7,7 +7,7 @@
 #include "synod/base/abi.hpp"
 #include "synod/service/detail/scheduler.hpp"
 
-namespace synod::inline SYNOD_ABI::adapters::detail {
+namespace synod::inline SYNOD_ABI::runtime {
 
 /// Makes the children of this process count their forks.
 inline void watch_forks() {
@@ -15,4 +15,4 @@ inline void watch_forks() {
       ::pthread_atfork(nullptr, nullptr, [] { ++synod::detail::fork_depth; });
 }
 
-}  // namespace synod::inline SYNOD_ABI::adapters::detail
+}  // namespace synod::inline SYNOD_ABI::runtime

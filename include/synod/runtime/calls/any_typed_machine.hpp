@@ -22,7 +22,7 @@
 #include "synod/service/detail/erased_machine.hpp"
 #include "synod/service/detail/status_report.hpp"
 
-namespace synod::inline SYNOD_ABI::detail {
+namespace synod::inline SYNOD_ABI::runtime {
 
 class disk_state;
 
@@ -31,7 +31,7 @@ template <class Call, class Machine>
 bool is_allowed_by_state([[maybe_unused]] Machine const& machine,
                          [[maybe_unused]] std::span<std::byte const> command) {
   using state = std::remove_cvref_t<decltype(detail::state_for<Call>(machine))>;
-  if constexpr (judges_when_full<state, Call>) {
+  if constexpr (detail::judges_when_full<state, Call>) {
     auto const call = typed_machine<Machine>::template decode_call<Call>(command);
     return call && detail::state_for<Call>(machine).allowed_when_full(*call);
   }
@@ -43,10 +43,13 @@ template <class Machine, class Call>
 bool complete_call([[maybe_unused]] std::span<std::byte const> bytes,
                    [[maybe_unused]] std::vector<std::byte>& out) {
   if constexpr (!std::same_as<Call, retired>) {
-    if (number_of_call(bytes) != number_in<Call>(typename routing<Machine>::lists{})) return false;
+    if (detail::number_of_call(bytes) !=
+        detail::number_in<Call>(typename detail::routing<Machine>::lists{}))
+      return false;
     Call call{};
-    call_head head;
-    if (detail::get_any_form(bytes.subspan(sizeof(call_number)), call, head).code != errc::ok)
+    detail::call_head head;
+    if (detail::get_any_form(bytes.subspan(sizeof(detail::call_number)), call, head).code !=
+        errc::ok)
       return true;
     out.resize(typed_machine<Machine>::whole_call_size(call));
     (void)typed_machine<Machine>::encode_whole_call(call, out);
@@ -93,13 +96,15 @@ class any_typed_machine {
   error halted() const noexcept { return held_->halted(); }
   std::uint64_t fingerprint() const noexcept { return held_->fingerprint(); }
   void save(std::vector<std::byte>& out) const { held_->save(out); }
-  void write_to(chunk_writer& to) const { held_->write_to(to); }
+  void write_to(detail::chunk_writer& to) const { held_->write_to(to); }
   std::uint64_t saved_size() const noexcept { return held_->saved_size(); }
   bool saves_within(std::uint64_t budget) const noexcept { return held_->saves_within(budget); }
   std::uint64_t synod_memory_overhead() const noexcept { return held_->overhead(); }
   /// Whether the machine offers a frozen view. If not, `freeze` copies the whole state.
   bool can_freeze() const noexcept { return held_->can_freeze(); }
-  auto freeze() const { return frozen_copy<any_typed_machine>{any_typed_machine{held_->frozen()}}; }
+  auto freeze() const {
+    return detail::frozen_copy<any_typed_machine>{any_typed_machine{held_->frozen()}};
+  }
 
   base& held() const noexcept { return *held_; }
   /// Null unless the machine is a `disk_machine`.
@@ -113,8 +118,8 @@ class any_typed_machine {
   std::vector<std::byte> completed(std::span<std::byte const> call) const {
     return held_->completed(call);
   }
-  program_types types() const noexcept { return held_->types(); }
-  void report(status_report& to) const { held_->report(to); }
+  detail::program_types types() const noexcept { return held_->types(); }
+  void report(detail::status_report& to) const { held_->report(to); }
   result<any_typed_machine> restored(std::span<std::byte const> bytes) const {
     // See `disk_trailer`. The bytes may be released as they are read.
     std::size_t const end = bytes.size();
@@ -154,9 +159,9 @@ class any_typed_machine {
     virtual disk_state* disk() const noexcept { return nullptr; }
     virtual std::optional<std::uint64_t> state_bytes() const noexcept { return std::nullopt; }
     virtual bool allows_when_full(std::span<std::byte const>) const { return false; }
-    virtual void report(status_report&) const {}
+    virtual void report(detail::status_report&) const {}
     virtual std::vector<std::byte> completed(std::span<std::byte const>) const = 0;
-    virtual program_types types() const noexcept = 0;
+    virtual detail::program_types types() const noexcept = 0;
     virtual std::size_t apply(context const&, std::span<std::byte const>,
                               std::span<std::byte>) noexcept = 0;
     virtual std::size_t query(std::span<std::byte const>, std::span<std::byte>) const noexcept = 0;
@@ -168,7 +173,7 @@ class any_typed_machine {
     virtual error halted() const noexcept = 0;
     virtual std::uint64_t fingerprint() const noexcept = 0;
     virtual void save(std::vector<std::byte>&) const = 0;
-    virtual void write_to(chunk_writer&) const = 0;
+    virtual void write_to(detail::chunk_writer&) const = 0;
     virtual std::uint64_t saved_size() const noexcept = 0;
     virtual bool saves_within(std::uint64_t) const noexcept = 0;
     virtual std::uint64_t overhead() const noexcept = 0;
@@ -183,8 +188,16 @@ class any_typed_machine {
   std::unique_ptr<base> held_;
 };
 
+}  // namespace synod::inline SYNOD_ABI::runtime
+
+namespace synod::inline SYNOD_ABI::detail {
+
 template <>
-inline constexpr bool reads_snapshot_once<any_typed_machine> = true;
+inline constexpr bool reads_snapshot_once<runtime::any_typed_machine> = true;
+
+}  // namespace synod::inline SYNOD_ABI::detail
+
+namespace synod::inline SYNOD_ABI::runtime {
 
 template <class Machine>
 struct any_typed_machine::holder : base {
@@ -200,11 +213,11 @@ struct any_typed_machine::holder : base {
     return value.query(question, out);
   }
   std::optional<instant> next_deadline() const noexcept override {
-    if constexpr (has_deadlines<Machine>) return value.next_deadline();
+    if constexpr (detail::has_deadlines<Machine>) return value.next_deadline();
     return std::nullopt;
   }
   void expire([[maybe_unused]] instant now, [[maybe_unused]] log_index index) noexcept override {
-    if constexpr (has_deadlines<Machine>) value.expire(now, index);
+    if constexpr (detail::has_deadlines<Machine>) value.expire(now, index);
   }
   void era_began(context const& in, era const& begun) noexcept override {
     value.era_began(in, begun);
@@ -213,22 +226,24 @@ struct any_typed_machine::holder : base {
   std::size_t store_all_members(bool is_on) override { return value.store_all_members(is_on); }
   bool allows_when_full(std::span<std::byte const> command) const override {
     return [&]<class... Calls>(calls<Calls...>) {
-      return (detail::is_allowed_by_state<Calls>(value.value(), command) || ...);
-    }(all_calls<Machine>{});
+      return (runtime::is_allowed_by_state<Calls>(value.value(), command) || ...);
+    }(detail::all_calls<Machine>{});
   }
   std::vector<std::byte> completed(std::span<std::byte const> call) const override {
     std::vector<std::byte> whole;
     [&]<class... Calls>(calls<Calls...>) {
-      (void)(detail::complete_call<Machine, Calls>(call, whole) || ...);
-    }(all_calls<Machine>{});
+      (void)(runtime::complete_call<Machine, Calls>(call, whole) || ...);
+    }(detail::all_calls<Machine>{});
     return whole;
   }
-  program_types types() const noexcept override { return describe_program<Machine, true>(); }
-  void report(status_report& to) const override {
+  detail::program_types types() const noexcept override {
+    return detail::describe_program<Machine, true>();
+  }
+  void report(detail::status_report& to) const override {
     auto const ask = [&]([[maybe_unused]] auto const& state) {
       if constexpr (requires { state.synod_report(to); }) state.synod_report(to);
     };
-    for_each_part(value.value(), [&](auto const& one) { ask(one.state); });
+    detail::for_each_part(value.value(), [&](auto const& one) { ask(one.state); });
     ask(value.value());
   }
   error halted() const noexcept override { return value.halted(); }
@@ -237,16 +252,18 @@ struct any_typed_machine::holder : base {
   void save(std::vector<std::byte>& out) const override {
     std::size_t const before = out.size();
     out.resize(before + static_cast<std::size_t>(value.saved_size()));
-    chunk_writer to{std::span<std::byte>{out.data() + before, out.size() - before}};
+    detail::chunk_writer to{std::span<std::byte>{out.data() + before, out.size() - before}};
     value.write_to(to);
   }
-  void write_to(chunk_writer& to) const override { value.write_to(to); }
-  std::uint64_t overhead() const noexcept override { return memory_overhead(value.value()); }
+  void write_to(detail::chunk_writer& to) const override { value.write_to(to); }
+  std::uint64_t overhead() const noexcept override {
+    return detail::memory_overhead(value.value());
+  }
   std::uint64_t saved_size() const noexcept override { return value.saved_size(); }
   bool saves_within(std::uint64_t budget) const noexcept override {
     return value.saves_within(budget);
   }
-  bool can_freeze() const noexcept override { return offers_frozen_copy<Machine>; }
+  bool can_freeze() const noexcept override { return detail::offers_frozen_copy<Machine>; }
   result<any_typed_machine> restored(std::span<std::byte const> bytes) const override {
     auto made = value.restored(bytes);
     if (!made) return made.error();
@@ -261,15 +278,19 @@ struct any_typed_machine::holder : base {
   typed_machine<Machine> value;
 };
 
+}  // namespace synod::inline SYNOD_ABI::runtime
+
+namespace synod::inline SYNOD_ABI::detail {
+
 template <class Machine>
-any_typed_machine erase_type(std::type_identity_t<Machine>&& initial) {
-  if constexpr (!has_right_hooks<Machine>) {
-    static_assert(sizeof(service_report<Machine>) != 0);
+runtime::any_typed_machine erase_type(std::type_identity_t<Machine>&& initial) {
+  if constexpr (!detail::has_right_hooks<Machine>) {
+    static_assert(sizeof(detail::service_report<Machine>) != 0);
     return {};
-  } else if constexpr (is_disk_machine<Machine>) {
+  } else if constexpr (detail::is_disk_machine<Machine>) {
     return typed_machine<Machine>::erase(std::move(initial));
   } else {
-    return any_typed_machine{typed_machine<Machine>{std::move(initial)}};
+    return runtime::any_typed_machine{typed_machine<Machine>{std::move(initial)}};
   }
 }
 

@@ -19,18 +19,19 @@
 #include "synod/runtime/calls/call_catalog.hpp"
 #include "synod/runtime/calls/proposal_filter.hpp"
 
-namespace synod::inline SYNOD_ABI::detail {
+namespace synod::inline SYNOD_ABI::runtime {
 
 /// `scanned` is of `call`, and `type` its type.
-inline std::vector<std::byte> encode_scanned(std::span<std::byte const> call, type_view type,
-                                             scanned_call const& scanned) {
-  bool const is_struct = type.kind() == type_kind::open;
-  std::vector<std::byte> bytes(sizeof(call_number) + (is_struct ? scanned.head.size() : 0));
-  byte_writer to{bytes.data()};
-  to.put(static_cast<call_number>(number_of_call(call)));
+inline std::vector<std::byte> encode_scanned(std::span<std::byte const> call,
+                                             detail::type_view type,
+                                             detail::scanned_call const& scanned) {
+  bool const is_struct = type.kind() == detail::type_kind::open;
+  std::vector<std::byte> bytes(sizeof(detail::call_number) + (is_struct ? scanned.head.size() : 0));
+  detail::byte_writer to{bytes.data()};
+  to.put(static_cast<detail::call_number>(detail::number_of_call(call)));
   if (is_struct) scanned.head.put(to);
   bytes.insert(bytes.end(), scanned.members.begin(), scanned.members.end());
-  if (!is_struct && scanned.head.form != call_form::trimmed)
+  if (!is_struct && scanned.head.form != detail::call_form::trimmed)
     bytes.push_back(static_cast<std::byte>(scanned.head.form));
   return bytes;
 }
@@ -48,17 +49,17 @@ struct call_adapter {
   std::vector<std::byte> operator()(std::span<std::byte const> call) const {
     call_catalog::entry const* const found = calls.find(call);
     if (found == nullptr) return {};
-    call_head head;
-    if (found->members != 0 && !head.get(call.subspan(sizeof(call_number)))) return {};
+    detail::call_head head;
+    if (found->members != 0 && !head.get(call.subspan(sizeof(detail::call_number)))) return {};
     bool const is_short =
         SYNOD_MUTANT(short_calls_reach_the_log, head.count < found->members, false);
     if (!is_short && SYNOD_MUTANT(invalid_keys_reach_the_log, !found->has_keys, true)) return {};
     std::vector<std::byte> whole = machine.completed(call);
     if (whole.empty() || (is_short && whole.size() > max_bytes)) return {call[0], call[1]};
     if (!is_short) return {};
-    if (head.form == call_form::trimmed) head.form = call_form::completed;
+    if (head.form == detail::call_form::trimmed) head.form = detail::call_form::completed;
     head.count = static_cast<std::uint8_t>(found->members);
-    byte_writer to{whole.data() + sizeof(call_number)};
+    detail::byte_writer to{whole.data() + sizeof(detail::call_number)};
     head.put(to);
     return whole;
   }
@@ -71,7 +72,7 @@ class field_editor {
 
   void replace(std::span<std::byte const> field, std::vector<std::byte> const& by) {
     if (by.empty()) return;
-    edited_.insert(edited_.end(), rest_.data(), field.data() - sizeof(length_field));
+    edited_.insert(edited_.end(), rest_.data(), field.data() - sizeof(detail::length_field));
     machine::detail::append(edited_, std::span{by});
     rest_ = rest_.subspan(static_cast<std::size_t>(field.data() - rest_.data()) + field.size());
   }
@@ -89,7 +90,7 @@ class field_editor {
 std::vector<std::byte> adapted_entries(payload entries, auto const& adapt) {
   constexpr std::size_t request_head = 1 + encoded_size(machine::session_request{});
   constexpr std::size_t direct_head = 1 + encoded_size(machine::session_direct{});
-  static_assert(entry_header_bytes == sizeof(length_field));
+  static_assert(entry_header_bytes == sizeof(detail::length_field));
   field_editor all{entries.bytes};
   for (payload_reader each{entries}; !each.done();) {
     auto const stamped = each.next();
@@ -102,7 +103,7 @@ std::vector<std::byte> adapted_entries(payload entries, auto const& adapt) {
     std::vector<std::byte> command;
     if (head < entry.size()) command = adapt(entry.subspan(head));
     if (!command.empty() &&
-        decode<std::span<std::byte const>>(entry.subspan(head - sizeof(length_field)))) {
+        decode<std::span<std::byte const>>(entry.subspan(head - sizeof(detail::length_field)))) {
       field_editor one{stamped};
       one.replace(entry.subspan(head), command);
       all.replace(stamped, one.finish());
@@ -119,9 +120,9 @@ payload fitting_prefix(payload entries, std::size_t max_bytes, auto const& respo
     respond(answer{outcome::superseded, offset, {}, refusal::stopped, {}});
     return true;
   };
-  return adapters::detail::admitted_prefix(entries, defers, respond);
+  return runtime::admitted_prefix(entries, defers, respond);
 }
 
-}  // namespace synod::inline SYNOD_ABI::detail
+}  // namespace synod::inline SYNOD_ABI::runtime
 
 #include "synod/base/detail/restore_macros.inc"

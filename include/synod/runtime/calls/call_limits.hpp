@@ -11,7 +11,7 @@
 #include "synod/base/time.hpp"
 #include "synod/runtime/calls/session_pool.hpp"
 
-namespace synod::inline SYNOD_ABI::adapters {
+namespace synod::inline SYNOD_ABI::runtime {
 
 /// Of the calls that wait in one host.
 struct call_limits {
@@ -22,11 +22,9 @@ struct call_limits {
   session_use sessions = {};
 };
 
-namespace detail {
 /// A session expires after this much replicated time without a command.
 inline constexpr duration call_session_timeout = seconds(60);
-}  // namespace detail
 
-}  // namespace synod::inline SYNOD_ABI::adapters
+}  // namespace synod::inline SYNOD_ABI::runtime
 
 #include "synod/base/detail/restore_macros.inc"

@@ -12,7 +12,7 @@
 #include "synod/base/abi.hpp"
 #include "synod/base/array_queue.hpp"
 
-namespace synod::inline SYNOD_ABI::detail {
+namespace synod::inline SYNOD_ABI::runtime {
 
 /// For each order a list of calls, which are small numbers. Constant time, but for
 /// `forget_empty`; allocates for an order that it does not know, and while the numbers grow.
@@ -81,6 +81,6 @@ class call_orders {
   std::vector<link> links_;
 };
 
-}  // namespace synod::inline SYNOD_ABI::detail
+}  // namespace synod::inline SYNOD_ABI::runtime
 
 #include "synod/base/detail/restore_macros.inc"

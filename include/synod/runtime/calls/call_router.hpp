@@ -24,7 +24,7 @@
 #include "synod/service/call_target.hpp"
 #include "synod/service/call_type.hpp"
 
-namespace synod::inline SYNOD_ABI::adapters::detail {
+namespace synod::inline SYNOD_ABI::runtime {
 
 class call_usage {
  public:
@@ -304,6 +304,6 @@ class basic_call_router {
 };
 using call_router = basic_call_router<>;
 
-}  // namespace synod::inline SYNOD_ABI::adapters::detail
+}  // namespace synod::inline SYNOD_ABI::runtime
 
 #include "synod/base/detail/restore_macros.inc"

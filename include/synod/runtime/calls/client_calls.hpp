@@ -16,7 +16,7 @@
 #include "synod/machine/typed_machine.hpp"
 #include "synod/reflect/encode.hpp"
 
-namespace synod::inline SYNOD_ABI::adapters {
+namespace synod::inline SYNOD_ABI::runtime {
 
 /// The calls of a machine, and those of each of its parts. Empty for a machine on bytes.
 using client_calls = std::vector<std::vector<struct_layout>>;
@@ -44,6 +44,6 @@ inline std::optional<std::size_t> first_difference(client_calls const& a, client
   return std::nullopt;
 }
 
-}  // namespace synod::inline SYNOD_ABI::adapters
+}  // namespace synod::inline SYNOD_ABI::runtime
 
 #include "synod/base/detail/restore_macros.inc"

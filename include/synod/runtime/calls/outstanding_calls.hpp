@@ -51,7 +51,7 @@
 #include "synod/runtime/calls/session_pool.hpp"
 #include "synod/service/outstanding_call.hpp"
 
-namespace synod::inline SYNOD_ABI {
+namespace synod::inline SYNOD_ABI::runtime {
 
 /// Somebody drives it: `add` what is called, `send` when something was added or answered,
 /// and when `next_deadline` is due; tell it every answer; take what is `finished`. No clock, no
@@ -62,7 +62,7 @@ class outstanding_calls {
   /// What stands around a command in a proposal is less than this.
   static constexpr std::size_t proposal_overhead = 256;
   /// As much as goes together in one; a single call may be longer.
-  static constexpr std::size_t batch_bytes = detail::outstanding::call_sender::batch_bytes;
+  static constexpr std::size_t batch_bytes = outstanding::call_sender::batch_bytes;
 
   /// A session ends after so much replicated time without a command. Every `resolution`, and
   /// where the `leeway` of a call asks for it, it is looked for calls whose time is up.
@@ -217,8 +217,8 @@ class outstanding_calls {
   byte_queue<finished_call>& finished() noexcept { return all_.outcomes.finished; }
 
  private:
-  using slot = detail::outstanding::slot;
-  using slot_kind = detail::outstanding::slot_kind;
+  using slot = outstanding::slot;
+  using slot_kind = outstanding::slot_kind;
 
   void pause_if_refused(instant now) noexcept {
     all_.pacing.pause_if_refused(now, all_.use.seed + all_.attempts.oldest_number());
@@ -227,21 +227,21 @@ class outstanding_calls {
     all_.pacing.commands.observe(all_.queues.has_commands() || !all_.orders.blocked.empty(), now);
     all_.pacing.queries.observe(all_.queues.has_queries(), now);
     if (all_.pacing.commands.needs_turns() || all_.pacing.queries.needs_turns())
-      expiry_.scan_by(now + detail::send_window::period);
+      expiry_.scan_by(now + runtime::send_window::period);
   }
   void end_waiting(byte_queue<outstanding_call>& queue) {
     for (; !queue.empty(); queue.pop())
       all_.outcomes.report(queue.front(), call_status::not_running);
   }
 
-  detail::outstanding::open_calls all_;
-  detail::outstanding::call_sender sender_;
-  detail::outstanding::call_receiver receiver_;
-  detail::outstanding::call_expiry expiry_;
+  outstanding::open_calls all_;
+  outstanding::call_sender sender_;
+  outstanding::call_receiver receiver_;
+  outstanding::call_expiry expiry_;
   detail::command_gate* gate_ = nullptr;
   log_index last_index_;
 };
 
-}  // namespace synod::inline SYNOD_ABI
+}  // namespace synod::inline SYNOD_ABI::runtime
 
 #include "synod/base/detail/restore_macros.inc"

@@ -17,7 +17,7 @@
 #include "synod/base/abi.hpp"
 #include "synod/service/outstanding_call.hpp"
 
-namespace synod::inline SYNOD_ABI::detail {
+namespace synod::inline SYNOD_ABI::runtime {
 
 /// Maps request numbers, deadlines and cancellation scopes to slots of `outstanding_calls`.
 class parked_queries {
@@ -73,6 +73,6 @@ class parked_queries {
   std::set<key_and_slot> by_scope_;
 };
 
-}  // namespace synod::inline SYNOD_ABI::detail
+}  // namespace synod::inline SYNOD_ABI::runtime
 
 #include "synod/base/detail/restore_macros.inc"

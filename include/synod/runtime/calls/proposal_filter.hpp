@@ -20,7 +20,7 @@
 #include "synod/reflect/encode.hpp"
 #include "synod/replica/answer.hpp"
 
-namespace synod::inline SYNOD_ABI::adapters::detail {
+namespace synod::inline SYNOD_ABI::runtime {
 
 inline bool has_verb(std::span<std::byte const> entry, machine::session_verb verb) noexcept {
   return !entry.empty() && entry.front() == static_cast<std::byte>(verb);
@@ -69,19 +69,19 @@ payload filter_proposal(payload entries, auto const& sessions, auto const& is_al
                         auto const& decide, auto const& respond) {
   auto const rejects = [&](std::uint32_t offset, std::span<std::byte const> entry,
                            std::size_t bytes) {
-    auto const request = detail::growing_request(entry, sessions, is_allowed);
+    auto const request = runtime::growing_request(entry, sessions, is_allowed);
     call_status const status = request ? decide(bytes) : call_status::done;
     if (!request || status == call_status::done) return false;
     auto const why = status == call_status::over_quota ? machine::session_status::over_quota
                                                        : machine::session_status::disk_full;
     std::array const mark{std::byte{1}};
     auto const cause = std::span{mark}.first(status == call_status::log_full ? 1 : 0);
-    detail::reject_entry(offset, *request, why, respond, cause);
+    runtime::reject_entry(offset, *request, why, respond, cause);
     return true;
   };
-  return detail::admitted_prefix(entries, rejects, respond);
+  return runtime::admitted_prefix(entries, rejects, respond);
 }
 
-}  // namespace synod::inline SYNOD_ABI::adapters::detail
+}  // namespace synod::inline SYNOD_ABI::runtime
 
 #include "synod/base/detail/restore_macros.inc"

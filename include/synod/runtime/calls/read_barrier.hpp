@@ -11,7 +11,7 @@
 
 #include "synod/base/abi.hpp"
 
-namespace synod::inline SYNOD_ABI::adapters::detail {
+namespace synod::inline SYNOD_ABI::runtime {
 
 /// Succeeds, with an empty response, once the node that gets it has applied all that was committed
 /// when it was sent. Unlike other queries, it is never forwarded to the leader. A remote client may
@@ -26,6 +26,6 @@ inline bool has_read_barrier(std::span<std::byte const> query) noexcept {
          std::equal(prefix.begin(), prefix.end(), query.begin());
 }
 
-}  // namespace synod::inline SYNOD_ABI::adapters::detail
+}  // namespace synod::inline SYNOD_ABI::runtime
 
 #include "synod/base/detail/restore_macros.inc"

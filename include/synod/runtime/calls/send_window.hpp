@@ -16,7 +16,7 @@
 #include "synod/base/mutant.hpp"
 #include "synod/base/time.hpp"
 
-namespace synod::inline SYNOD_ABI::detail {
+namespace synod::inline SYNOD_ABI::runtime {
 
 /// For one kind of call: commands or queries.
 class send_window {
@@ -70,7 +70,7 @@ class send_window {
   duration take_pause(instant now) noexcept {
     if (!std::exchange(is_returned_, false)) return {};
     if (responses_ + last_responses_ != 0) return shortest_pause;
-    if (now >= paused_until_) pause_ = backoff{shortest_pause, longest_pause}.after(pause_);
+    if (now >= paused_until_) pause_ = detail::backoff{shortest_pause, longest_pause}.after(pause_);
     paused_until_ = now + duration{pause_.ns / 2};
     return std::max(pause_, shortest_pause);
   }
@@ -163,6 +163,6 @@ class send_window {
   rate_sample older_;
 };
 
-}  // namespace synod::inline SYNOD_ABI::detail
+}  // namespace synod::inline SYNOD_ABI::runtime
 
 #include "synod/base/detail/restore_macros.inc"

@@ -19,7 +19,7 @@
 #include "synod/machine/session_client.hpp"
 #include "synod/machine/session_commands.hpp"
 
-namespace synod::inline SYNOD_ABI {
+namespace synod::inline SYNOD_ABI::runtime {
 
 /// How the sessions of a machine are used.
 struct session_use {
@@ -34,8 +34,6 @@ struct session_use {
   /// 0: from 1 on.
   std::uint64_t seed = 0;
 };
-
-namespace detail {
 
 /// Knows how each session stands, and sends nothing. Sessions are named by their index here.
 class session_pool {
@@ -170,7 +168,6 @@ class session_pool {
   std::uint32_t closing_ = 0;  // those that drain, too
 };
 
-}  // namespace detail
-}  // namespace synod::inline SYNOD_ABI
+}  // namespace synod::inline SYNOD_ABI::runtime
 
 #include "synod/base/detail/restore_macros.inc"

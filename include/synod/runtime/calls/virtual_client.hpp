@@ -16,28 +16,30 @@
 #include "synod/service/call_type.hpp"
 #include "synod/service/detail/scheduler.hpp"
 
-namespace synod::inline SYNOD_ABI::detail {
+namespace synod::inline SYNOD_ABI::runtime {
 
 /// The derived class owns the clock and the route to the nodes. It calls `poll` in every step, and
 /// `stop_client` in its destructor.
-class virtual_client : public call_target, public scheduler {
+class virtual_client : public detail::call_target, public detail::scheduler {
  public:
-  void call(untyped_call const& request, call_listener listener, std::source_location by) override {
+  void call(detail::untyped_call const& request, detail::call_listener listener,
+            std::source_location by) override {
     SYNOD_EXPECTS_OF(by, can_block(), "call: would deadlock in a callback; use submit there");
     std::pair waiting{listener, false};
     submit(request, {&waiting, [](void* who, call_status status, void* response) {
-                       auto& [caller, is_done] = *static_cast<std::pair<call_listener, bool>*>(who);
+                       auto& [caller, is_done] =
+                           *static_cast<std::pair<detail::call_listener, bool>*>(who);
                        caller.tell(status, response);
                        is_done = true;
                      }});
     while (!waiting.second) step();
   }
-  void submit(untyped_call const& request, call_listener listener) override {
+  void submit(detail::untyped_call const& request, detail::call_listener listener) override {
     if (is_stopped_) return listener.tell(call_status::not_running);
-    call_type const& type = type_in(types_, request);
+    detail::call_type const& type = detail::type_in(types_, request);
     std::vector<std::byte> bytes(type.size(request.call));
     type.write(request.call, bytes);
-    cancel_scope* const scope = request.scope;
+    detail::cancel_scope* const scope = request.scope;
     if (scope != nullptr && scope->id == 0) scope->id = ++ids_;
     outstanding_call const added{.how = type.how(),
                                  .until = now() + request.timeout.value_or(default_timeout()),
@@ -52,11 +54,11 @@ class virtual_client : public call_target, public scheduler {
     if (bytes.size() > max_call_bytes_) return reject(call_status::too_large);
     pending.add(added, bytes);
   }
-  void cancel(cancel_scope& scope) override {
+  void cancel(detail::cancel_scope& scope) override {
     if (!std::exchange(scope.is_cancelled, true) && scope.id != 0) pending.cancel({&scope.id, 1});
   }
   std::uint64_t new_order() noexcept override { return ++ids_; }
-  scheduler* timers() noexcept override { return this; }
+  detail::scheduler* timers() noexcept override { return this; }
 
   bool can_block() const override { return !is_in_callback_; }
   void run_until(bool const& is_done) override {
@@ -92,7 +94,7 @@ class virtual_client : public call_target, public scheduler {
   outstanding_calls pending{seconds(60), seconds(1)};
 
  protected:
-  virtual_client(std::span<call_type const> types, std::size_t max_call_bytes)
+  virtual_client(std::span<detail::call_type const> types, std::size_t max_call_bytes)
       : types_(types), max_call_bytes_(max_call_bytes) {}
   ~virtual_client() = default;
 
@@ -120,13 +122,13 @@ class virtual_client : public call_target, public scheduler {
     return any;
   }
 
-  std::span<call_type const> types_;
+  std::span<detail::call_type const> types_;
   std::size_t max_call_bytes_;
   std::uint64_t ids_ = 0;
   bool is_in_callback_ = false;
   bool is_stopped_ = false;
 };
 
-}  // namespace synod::inline SYNOD_ABI::detail
+}  // namespace synod::inline SYNOD_ABI::runtime
 
 #include "synod/base/detail/restore_macros.inc"

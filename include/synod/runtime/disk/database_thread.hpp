@@ -18,7 +18,7 @@
 #include "synod/base/abi.hpp"
 #include "synod/base/time.hpp"
 
-namespace synod::inline SYNOD_ABI::detail {
+namespace synod::inline SYNOD_ABI::runtime {
 
 /// Jobs run in the order of `post`, and replies in the order of `reply`. Without `start`, jobs run
 /// when a simulation says so, or when their owner waits for them.
@@ -175,6 +175,6 @@ class database_thread {
   std::thread thread_;
 };
 
-}  // namespace synod::inline SYNOD_ABI::detail
+}  // namespace synod::inline SYNOD_ABI::runtime
 
 #include "synod/base/detail/restore_macros.inc"

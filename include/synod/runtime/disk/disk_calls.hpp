@@ -23,14 +23,14 @@
 #include "synod/runtime/disk/disk_holder.hpp"
 #include "synod/runtime/disk/disk_worker.hpp"
 
-namespace synod::inline SYNOD_ABI::detail {
+namespace synod::inline SYNOD_ABI::runtime {
 
 /// A typed machine without state, which passes its calls on to the current database.
 template <class Machine>
 struct disk_calls {
-  static_assert(sizeof(machine_report<Machine>) != 0);
+  static_assert(sizeof(detail::machine_report<Machine>) != 0);
   static_assert(
-      !requires(Machine const& m, status_report& to) { m.synod_report(to); },
+      !requires(Machine const& m, detail::status_report& to) { m.synod_report(to); },
       "disk_machine: tables on the status page need a state machine in memory");
 
   using synod_checked_wrapper = void;
@@ -46,7 +46,7 @@ struct disk_calls {
   /// After an exception the node stops, and the response is dropped.
   template <command_of<Machine> Call>
   auto apply(context const& in, Call const& call) {
-    using response = typename answer_type<Machine, Call>::type;
+    using response = typename detail::answer_type<Machine, Call>::type;
     auto const run = [&]() -> decltype(auto) { return detail::applied(machine(), in, call); };
     if constexpr (std::is_void_v<response>) {
       attempt<Call>(run);
@@ -63,7 +63,7 @@ struct disk_calls {
   }
 
   std::optional<instant> next_deadline() const
-    requires has_own_deadlines<Machine>
+    requires detail::has_own_deadlines<Machine>
   {
     std::optional<instant> due;
     current_database->attempt("next_deadline", [&] { due = machine().next_deadline(); });
@@ -71,7 +71,7 @@ struct disk_calls {
   }
 
   void expire(context const& in)
-    requires has_own_deadlines<Machine>
+    requires detail::has_own_deadlines<Machine>
   {
     current_database->attempt("expire", [&] { detail::run_expiry(machine(), in); });
   }
@@ -83,7 +83,7 @@ struct disk_calls {
   /// True outside the database's thread; see `disk_holder::allows_when_full`.
   template <class Call>
   bool allowed_when_full(Call const& call) const
-    requires judges_when_full<Machine, Call>
+    requires detail::judges_when_full<Machine, Call>
   {
     if (current_database == nullptr) return true;
     bool is_allowed = false;
@@ -98,7 +98,7 @@ struct disk_calls {
   static void attempt(auto const& action) noexcept {
     if (current_database->has_failed()) return;
     current_database->command_failure =
-        guarded_database::failure_of(qualified_type_name<Call>(), action);
+        guarded_database::failure_of(detail::qualified_type_name<Call>(), action);
   }
   static Machine& machine() noexcept { return static_cast<Machine&>(current_database->machine()); }
 };
@@ -106,23 +106,23 @@ struct disk_calls {
 template <class Machine>
 disk_hooks hooks_of() noexcept {
   disk_hooks found;
-  if constexpr (lists_limits<Machine>) {
+  if constexpr (detail::lists_limits<Machine>) {
     found.visit_limits = [](disk_machine& one, limit_visitor const& visit) {
       detail::visit_limits_of(static_cast<Machine&>(one), visit);
     };
   }
-  if constexpr (reports_free_space<Machine>) {
+  if constexpr (detail::reports_free_space<Machine>) {
     found.available_bytes = [](disk_machine& one) {
       return std::optional<std::uint64_t>(static_cast<Machine&>(one).available_bytes());
     };
   }
-  if constexpr (migrates<Machine>) {
+  if constexpr (detail::migrates<Machine>) {
     found.migrate = [](disk_machine& one,
                        migration_step const& step) -> std::optional<std::string> {
       return static_cast<Machine&>(one).migrate(step);
     };
   }
-  if constexpr (imports<Machine>) {
+  if constexpr (detail::imports<Machine>) {
     using in_memory = typename Machine::imports_from;
     found.make_in_memory = [] { return any_typed_machine{typed_machine<in_memory>{}}; };
     found.import_state = [](disk_machine& one, any_typed_machine const& from) {
@@ -140,6 +140,6 @@ any_typed_machine erase_on_disk(database_source source) {
       host, host->database, any_typed_machine{typed_machine<disk_calls<Machine>>{}})};
 }
 
-}  // namespace synod::inline SYNOD_ABI::detail
+}  // namespace synod::inline SYNOD_ABI::runtime
 
 #include "synod/base/detail/restore_macros.inc"

@@ -26,7 +26,7 @@
 #include "synod/runtime/disk/disk_loader.hpp"
 #include "synod/runtime/disk/guarded_database.hpp"
 
-namespace synod::inline SYNOD_ABI::detail {
+namespace synod::inline SYNOD_ABI::runtime {
 
 /// Invariant: the open transaction and `state()` show the log up to `at()`, except during a load or
 /// a migration. Every commit records which of the two it interrupts.
@@ -177,6 +177,6 @@ class disk_executor {
   std::uint64_t uncommitted_bytes_ = 0;
 };
 
-}  // namespace synod::inline SYNOD_ABI::detail
+}  // namespace synod::inline SYNOD_ABI::runtime
 
 #include "synod/base/detail/restore_macros.inc"

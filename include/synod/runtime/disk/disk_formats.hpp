@@ -20,7 +20,7 @@
 #include "synod/reflect/decode.hpp"
 #include "synod/reflect/frame_bytes.hpp"
 
-namespace synod::inline SYNOD_ABI::detail {
+namespace synod::inline SYNOD_ABI::runtime {
 
 inline std::span<std::byte const> bytes_in(std::string_view text) noexcept {
   return std::as_bytes(std::span{text});
@@ -59,12 +59,12 @@ struct disk_checkpoint {
 
   /// The result refers to `bytes`.
   static result<disk_checkpoint> decode(std::span<std::byte const> bytes) noexcept {
-    bool const migrates =
-        bytes.size() >= frame_overhead && number_at(bytes.data() + 4, 4) == version_with_migration;
+    bool const migrates = bytes.size() >= frame_overhead &&
+                          detail::number_at(bytes.data() + 4, 4) == version_with_migration;
     auto const whole = read_frame(migrates ? version_with_migration : version, bytes, bytes.size());
     if (!whole) return whole.error();
     disk_checkpoint read;
-    byte_reader from{whole->payload};
+    detail::byte_reader from{whole->payload};
     auto const get_migration = [&](pending_migration& to) {
       return from.get(to.version) && from.get(to.last_version) && from.get(to.cursor);
     };
@@ -100,7 +100,7 @@ struct disk_trailer {
     if (bytes.size() < size) return other;
     disk_trailer read;
     std::uint32_t found = 0;
-    byte_reader from{bytes.last(size)};
+    detail::byte_reader from{bytes.last(size)};
     if (!(from.get(read.record_bytes) && from.get(read.is_full) && from.get(found))) return other;
     read.has_origin = found == magic_with_origin;
     if (read.has_origin || found == magic) return read;
@@ -110,13 +110,13 @@ struct disk_trailer {
 
 /// Passes the whole records at the front of `bytes` to `each(key, value)`, and returns their size.
 std::size_t read_disk_records(std::span<std::byte const> bytes, auto const& each) {
-  byte_reader from{bytes};
+  detail::byte_reader from{bytes};
   std::size_t used = 0;
   for (std::span<std::byte const> key, value; from.get(key) && from.get(value); used = from.at())
     each(text_in(key), text_in(value));
   return used;
 }
 
-}  // namespace synod::inline SYNOD_ABI::detail
+}  // namespace synod::inline SYNOD_ABI::runtime
 
 #include "synod/base/detail/restore_macros.inc"

@@ -26,7 +26,7 @@
 #include "synod/runtime/disk/guarded_database.hpp"
 #include "synod/runtime/node/disk_state.hpp"
 
-namespace synod::inline SYNOD_ABI::detail {
+namespace synod::inline SYNOD_ABI::runtime {
 
 /// Copies share the database. Each has its own versions, limits and origin, which `save` writes as
 /// a stub; a frozen copy writes a full snapshot.
@@ -69,19 +69,20 @@ class disk_holder final : public any_typed_machine::base {
   // --- calls and hooks ---
 
   std::size_t apply(context const& in, bytes command, std::span<std::byte> out) noexcept override {
-    if (number_of_call(command) == announcement_number) return hear(in, command, out);
+    if (detail::number_of_call(command) == detail::announcement_number)
+      return hear(in, command, out);
     if (replay != nullptr) {
-      current_command->needs_snapshot = replay->entries.front().needs_snapshot;
+      detail::current_command->needs_snapshot = replay->entries.front().needs_snapshot;
       return replay->entries.front().replay_response(out);
     }
     database_scope const scope{database_};
     std::size_t const size = calls_.apply(in, command, out);
     if (!database_.command_failure.empty()) {
       (void)database_.fail(errc::write_failed,
-                           database_.command_failure + rejection_advice{in, command}.text);
+                           database_.command_failure + detail::rejection_advice{in, command}.text);
     } else if (database_.recording != nullptr) {
       database_.recording->record_response(out, size);
-      database_.recording->needs_snapshot = current_command->needs_snapshot;
+      database_.recording->needs_snapshot = detail::current_command->needs_snapshot;
     }
     return size;
   }
@@ -135,7 +136,7 @@ class disk_holder final : public any_typed_machine::base {
     auto made = std::make_unique<disk_holder>(*this);
     made->origin = 0;
     if (trailer->has_origin && saved.size() >= sizeof origin) {
-      byte_reader{saved.last(sizeof origin)}.get(made->origin);
+      detail::byte_reader{saved.last(sizeof origin)}.get(made->origin);
       saved = saved.first(saved.size() - sizeof origin);
     }
     auto versions = calls_.restored(saved);
@@ -158,7 +159,7 @@ class disk_holder final : public any_typed_machine::base {
     return calls_.saved_size() + (origin != 0 ? sizeof origin : 0) +
            scan([](auto, auto) { return true; }).value_or(0) + disk_trailer::size;
   }
-  void write_to(chunk_writer& to) const override {
+  void write_to(detail::chunk_writer& to) const override {
     calls_.write_to(to);
     if (origin != 0) to.put(origin);
     auto const size = scan([&](std::string_view key, std::string_view content) {
@@ -173,7 +174,7 @@ class disk_holder final : public any_typed_machine::base {
   // --- as in memory ---
 
   std::vector<std::byte> completed(bytes call) const override { return calls_.completed(call); }
-  program_types types() const noexcept override { return calls_.types(); }
+  detail::program_types types() const noexcept override { return calls_.types(); }
   std::size_t store_all_members(bool is_on) override { return calls_.store_all_members(is_on); }
   std::uint64_t fingerprint() const noexcept override { return calls_.fingerprint(); }
   std::uint64_t overhead() const noexcept override { return calls_.synod_memory_overhead(); }
@@ -205,7 +206,7 @@ class disk_holder final : public any_typed_machine::base {
     std::uint64_t size = 0;
     bool const has_worked = database_.attempt("scan", [&] {
       view_->scan([&](std::string_view key, std::string_view content) {
-        std::size_t const record = 2 * sizeof(length_field) + key.size() + content.size();
+        std::size_t const record = 2 * sizeof(detail::length_field) + key.size() + content.size();
         size += record;
         if (is_for_snapshot_) database_.scanned_bytes.fetch_add(record, std::memory_order_relaxed);
         return !database_.is_stopping && visit(key, content);
@@ -222,6 +223,6 @@ class disk_holder final : public any_typed_machine::base {
   bool is_for_snapshot_ = false;                     // and not for a state check
 };
 
-}  // namespace synod::inline SYNOD_ABI::detail
+}  // namespace synod::inline SYNOD_ABI::runtime
 
 #include "synod/base/detail/restore_macros.inc"

@@ -29,7 +29,7 @@
 #include "synod/runtime/node/snapshot_throttle.hpp"
 #include "synod/service/any_log.hpp"
 
-namespace synod::inline SYNOD_ABI::detail {
+namespace synod::inline SYNOD_ABI::runtime {
 
 class disk_host final : public disk_pipeline {
  public:
@@ -218,6 +218,6 @@ class disk_host final : public disk_pipeline {
   bool is_committing_ = false;
 };
 
-}  // namespace synod::inline SYNOD_ABI::detail
+}  // namespace synod::inline SYNOD_ABI::runtime
 
 #include "synod/base/detail/restore_macros.inc"

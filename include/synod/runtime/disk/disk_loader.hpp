@@ -24,11 +24,11 @@
 #include "synod/runtime/disk/guarded_database.hpp"
 #include "synod/service/any_log.hpp"
 
-namespace synod::inline SYNOD_ABI::detail {
+namespace synod::inline SYNOD_ABI::runtime {
 
 /// False if the log has no longer that snapshot, or cannot read it.
 inline bool read_snapshot_into(std::vector<std::byte>& out, any_log const& log,
-                               wide_snapshot_info const& whole, std::uint64_t offset,
+                               detail::wide_snapshot_info const& whole, std::uint64_t offset,
                                std::uint64_t count) {
   constexpr std::uint64_t most = std::uint64_t{1} << 20;
   for (std::uint64_t const end = offset + count; offset < end; offset += most) {
@@ -42,7 +42,8 @@ inline bool read_snapshot_into(std::vector<std::byte>& out, any_log const& log,
 
 inline constexpr error unreadable_snapshot{errc::corrupt, "the log's snapshot cannot be read"};
 
-inline result<disk_trailer> read_trailer(any_log const& log, wide_snapshot_info const& whole) {
+inline result<disk_trailer> read_trailer(any_log const& log,
+                                         detail::wide_snapshot_info const& whole) {
   std::uint64_t const size = std::min<std::uint64_t>(disk_trailer::size, whole.bytes);
   std::vector<std::byte> bytes;
   if (!read_snapshot_into(bytes, log, whole, whole.bytes - size, size)) return unreadable_snapshot;
@@ -57,7 +58,7 @@ inline result<disk_trailer> read_trailer(any_log const& log, wide_snapshot_info 
 class disk_loader {
  public:
   /// Changes nothing yet.
-  static result<disk_loader> open(any_log const& log, wide_snapshot_info const& whole) {
+  static result<disk_loader> open(any_log const& log, detail::wide_snapshot_info const& whole) {
     auto const trailer = read_trailer(log, whole);
     if (!trailer) return trailer.error();
     if (!trailer->is_full) return error{errc::corrupt, "the snapshot has no records"};
@@ -73,7 +74,7 @@ class disk_loader {
     return made;
   }
 
-  wide_snapshot_info const& snapshot() const noexcept { return whole_; }
+  detail::wide_snapshot_info const& snapshot() const noexcept { return whole_; }
   /// The payload of the equivalent stub.
   std::span<std::byte const> state() const noexcept { return state_; }
   bool is_done() const noexcept { return is_done_; }
@@ -110,7 +111,7 @@ class disk_loader {
  private:
   static constexpr std::uint64_t batch_bytes = std::uint64_t{4} << 20;
 
-  wide_snapshot_info whole_;
+  detail::wide_snapshot_info whole_;
   std::uint64_t incarnation_ = 0;
   std::uint64_t offset_ = 0;
   std::uint64_t end_ = 0;  // of the records
@@ -120,6 +121,6 @@ class disk_loader {
   bool is_done_ = false;
 };
 
-}  // namespace synod::inline SYNOD_ABI::detail
+}  // namespace synod::inline SYNOD_ABI::runtime
 
 #include "synod/base/detail/restore_macros.inc"

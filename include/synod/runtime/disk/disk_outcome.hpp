@@ -21,7 +21,7 @@
 #include "synod/machine/disk_machine.hpp"
 #include "synod/replica/detail/wake_scopes.hpp"
 
-namespace synod::inline SYNOD_ABI::detail {
+namespace synod::inline SYNOD_ABI::runtime {
 
 struct listed_limit {
   std::string name;
@@ -46,7 +46,7 @@ struct wake_call {
     std::uint64_t number;
   };
 
-  void replay(wake_sink& to) const noexcept {
+  void replay(detail::wake_sink& to) const noexcept {
     if (what == verb::wake) return to.wake(space.view(), key.view());
     if (what == verb::wait_on) return to.wait_on(space.view(), key.view());
     to.wait_on_range(space.view(), key.view(), end.view());
@@ -78,12 +78,12 @@ struct disk_outcome {
     return size;
   }
   void replay_wakes() const noexcept {
-    if (current_wake_sink == nullptr) return;
-    for (wake_call const& each : wakes) each.replay(*current_wake_sink);
+    if (detail::current_wake_sink == nullptr) return;
+    for (wake_call const& each : wakes) each.replay(*detail::current_wake_sink);
   }
 };
 
-class wake_recorder final : public wake_scope {
+class wake_recorder final : public detail::wake_scope {
  public:
   explicit wake_recorder(disk_outcome& into) noexcept : calls_(into.wakes) {}
 
@@ -114,6 +114,6 @@ struct disk_replay {
   bool is_starting_full = false;      ///< that view is for a snapshot, not for a state check
 };
 
-}  // namespace synod::inline SYNOD_ABI::detail
+}  // namespace synod::inline SYNOD_ABI::runtime
 
 #include "synod/base/detail/restore_macros.inc"

@@ -31,7 +31,7 @@
 #include "synod/service/any_log.hpp"
 #include "synod/store/log_store.hpp"
 
-namespace synod::inline SYNOD_ABI::detail {
+namespace synod::inline SYNOD_ABI::runtime {
 
 /// Invariant: the replica sees outcomes in the order in which the database produced them. So it
 /// gets the answer to a query, or a view, when it has applied just the entries that these show.
@@ -303,7 +303,7 @@ class disk_pipeline : public disk_state {
   }
 
   static std::uint64_t hash_of(bytes command) noexcept {
-    return xxhash::xxh3(command.data(), command.size());
+    return detail::xxhash::xxh3(command.data(), command.size());
   }
   void ask_verdict(bytes command) {
     std::uint64_t const key = hash_of(command);
@@ -340,6 +340,6 @@ class disk_pipeline : public disk_state {
   bool has_requested_barrier_ = false;
 };
 
-}  // namespace synod::inline SYNOD_ABI::detail
+}  // namespace synod::inline SYNOD_ABI::runtime
 
 #include "synod/base/detail/restore_macros.inc"

@@ -28,7 +28,7 @@
 #include "synod/service/any_log.hpp"
 #include "synod/store/log_store.hpp"
 
-namespace synod::inline SYNOD_ABI::detail {
+namespace synod::inline SYNOD_ABI::runtime {
 
 /// Runs in the database's thread, while nothing else uses the log. Errors fail the database.
 class disk_startup {
@@ -82,8 +82,8 @@ class disk_startup {
       auto const run = log_.run_at(next(after.index));
       if (!run) break;
       after = {next(after.index), run->first.ballot};
-      for_each_logged_command(log_, previous(after.index), after.index,
-                              [&](bytes command) { each(after, command); });
+      detail::for_each_logged_command(log_, previous(after.index), after.index,
+                                      [&](bytes command) { each(after, command); });
     }
     return after;
   }
@@ -104,12 +104,12 @@ class disk_startup {
   }
   /// Of a database without a checkpoint.
   void identify_records() {
-    xxhash::xxh3_stream hash;
+    detail::xxhash::xxh3_stream hash;
     hash.reset();
     bool has_records = false;
     auto const add = [&](std::string_view text) {
       std::array<std::byte, 8> length{};
-      put_number(length.data(), text.size(), length.size());
+      detail::put_number(length.data(), text.size(), length.size());
       hash.add(length.data(), length.size());
       hash.add(bytes_in(text).data(), text.size());
     };
@@ -146,7 +146,7 @@ class disk_startup {
     database_.attempt("sync",
                       [this] { database_.machine().sync(); });  // the log may be compacted now
   }
-  void load(wide_snapshot_info const& held, log_position found) {
+  void load(detail::wide_snapshot_info const& held, log_position found) {
     if (auto const trailer = read_trailer(log_, held); trailer && !trailer->is_full) {
       return reject(found, "behind the log's snapshot at " + std::to_string(held.at.index.value) +
                                ": it is new or an old copy, or lost a sync");
@@ -167,7 +167,7 @@ class disk_startup {
     }
     // An initial state ends like a snapshot. Releases that logged none had no machines on disk.
     std::optional<bool> verdict;
-    for_each_logged_command(log_, {}, {max_index}, [&](bytes command) {
+    detail::for_each_logged_command(log_, {}, {max_index}, [&](bytes command) {
       if (verdict || command.empty()) return;
       auto const verb = static_cast<machine::session_verb>(command.front());
       if (verb == machine::session_verb::request) verdict = true;
@@ -178,7 +178,7 @@ class disk_startup {
   /// Any other log may be the only copy of the state, and the import replaces its snapshot.
   bool is_just_restored() const {
     bool is_restored = false;
-    for_each_logged_command(log_, log_.base().index, {max_index}, [&](bytes command) {
+    detail::for_each_logged_command(log_, log_.base().index, {max_index}, [&](bytes command) {
       if (command.empty()) return;
       auto const verb = static_cast<machine::session_verb>(command.front());
       if (verb == machine::session_verb::era) is_restored = true;
@@ -248,9 +248,9 @@ class disk_startup {
   guarded_database& database_;
   disk_executor& executor_;
   any_log const& log_;
-  std::optional<wide_snapshot_info> held_;
+  std::optional<detail::wide_snapshot_info> held_;
 };
 
-}  // namespace synod::inline SYNOD_ABI::detail
+}  // namespace synod::inline SYNOD_ABI::runtime
 
 #include "synod/base/detail/restore_macros.inc"

@@ -24,7 +24,7 @@
 #include "synod/runtime/disk/disk_loader.hpp"
 #include "synod/runtime/node/snapshot_worker.hpp"
 
-namespace synod::inline SYNOD_ABI::detail {
+namespace synod::inline SYNOD_ABI::runtime {
 
 /// Does one of these at a time. The driver's worker streams full snapshots, and sees this object as
 /// a replica that never asks for anything. Without such a worker, everything runs in place.
@@ -86,7 +86,7 @@ class disk_host::disk_worker final : public worker, private target {
  private:
   /// A full snapshot at the index of the log's stub. The replica does not know of it.
   struct replacement {
-    wide_snapshot_info stub;
+    detail::wide_snapshot_info stub;
     std::uint64_t offset = 0;
     std::uint64_t total = 1;
 
@@ -99,7 +99,7 @@ class disk_host::disk_worker final : public worker, private target {
     disk_outcome state;
   };
 
-  bool holds(wide_snapshot_info const& snapshot) const {
+  bool holds(detail::wide_snapshot_info const& snapshot) const {
     auto const held = host_.log_->wide().snapshot();
     return held && held->at == snapshot.at;
   }
@@ -155,7 +155,7 @@ class disk_host::disk_worker final : public worker, private target {
     if (!inner_ || !inner_->is_busy()) host_.writes_full_at_.reset();
   }
 
-  void begin_load(wide_snapshot_info const& whole) {
+  void begin_load(detail::wide_snapshot_info const& whole) {
     // The snapshot must be durable before the records that it replaces are removed.
     if (SYNOD_MUTANT(load_precedes_the_snapshot, host_.log_->sync().code != errc::ok, false))
       return;
@@ -183,7 +183,7 @@ class disk_host::disk_worker final : public worker, private target {
     host_.post(write, true);
   }
 
-  void install(wide_snapshot_info const& whole) {
+  void install(detail::wide_snapshot_info const& whole) {
     (void)replica_.install_machine(*std::exchange(loaded_, {}), whole);
   }
 
@@ -193,9 +193,10 @@ class disk_host::disk_worker final : public worker, private target {
   bool add_to_snapshot(std::span<std::byte const> bytes, std::uint64_t total) override {
     if (!replacing_) return replica_.add_to_snapshot(bytes, total);
     if (!holds(replacing_->stub)) return false;
-    wide_snapshot_info whole = replacing_->stub;
+    detail::wide_snapshot_info whole = replacing_->stub;
     whole.bytes = replacing_->total = total;
-    host_.log_->wide().keep_snapshot(whole, bytes, replacing_->offset, replaces_same_index{});
+    host_.log_->wide().keep_snapshot(whole, bytes, replacing_->offset,
+                                     detail::replaces_same_index{});
     replacing_->offset += bytes.size();
     return true;
   }
@@ -208,7 +209,7 @@ class disk_host::disk_worker final : public worker, private target {
     return replica_.read_snapshot(part);
   }
   result<sessions> install_machine(result<sessions> saved,
-                                   wide_snapshot_info const& info) override {
+                                   detail::wide_snapshot_info const& info) override {
     return replica_.install_machine(std::move(saved), info);
   }
   void give_up_restore() override { replica_.give_up_restore(); }
@@ -231,6 +232,6 @@ inline auto disk_host::make_worker(
   return std::make_unique<disk_worker>(*this, replica, make_inner);
 }
 
-}  // namespace synod::inline SYNOD_ABI::detail
+}  // namespace synod::inline SYNOD_ABI::runtime
 
 #include "synod/base/detail/restore_macros.inc"

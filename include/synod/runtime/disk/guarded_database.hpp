@@ -27,7 +27,7 @@
 #include "synod/runtime/disk/disk_formats.hpp"
 #include "synod/runtime/disk/disk_outcome.hpp"
 
-namespace synod::inline SYNOD_ABI::detail {
+namespace synod::inline SYNOD_ABI::runtime {
 
 /// Null where the machine lacks the hook.
 struct disk_hooks {
@@ -134,11 +134,11 @@ class guarded_database {
   /// has changed. Returns whether there are any of the latter. `overrides`: all count as changed.
   bool exchange_limits(std::vector<listed_limit>& logged, bool overrides = false) noexcept {
     if (hooks.visit_limits == nullptr) return false;
-    auto const write = [&](limit_view const& one) {
+    auto const write = [&](detail::limit_view const& one) {
       auto const found = std::ranges::find(logged, std::string_view{one.name}, &listed_limit::name);
       return found != logged.end() ? found->value : one.value;
     };
-    auto const read = [&](limit_view const& one) {
+    auto const read = [&](detail::limit_view const& one) {
       return limits_.push_back({one.name, one.value, one.minimum, one.maximum}), one.value;
     };
     attempt("visit_limits", [&] {
@@ -187,6 +187,6 @@ class database_scope {
   guarded_database* outer_;
 };
 
-}  // namespace synod::inline SYNOD_ABI::detail
+}  // namespace synod::inline SYNOD_ABI::runtime
 
 #include "synod/base/detail/restore_macros.inc"

@@ -8,7 +8,7 @@
 
 #include "synod/base/abi.hpp"
 
-namespace synod::inline SYNOD_ABI::adapters::detail {
+namespace synod::inline SYNOD_ABI::runtime {
 
 /// Once one node of a cluster has had rules, every node needs them to serve clients.
 struct access_requirement {
@@ -20,6 +20,6 @@ struct access_requirement {
   bool blocks_clients() const noexcept { return is_required && !has_rules; }
 };
 
-}  // namespace synod::inline SYNOD_ABI::adapters::detail
+}  // namespace synod::inline SYNOD_ABI::runtime
 
 #include "synod/base/detail/restore_macros.inc"

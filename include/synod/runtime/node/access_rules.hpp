@@ -18,7 +18,7 @@
 #include "synod/runtime/wire/single_line.hpp"
 #include "synod/service/detail/status_report.hpp"
 
-namespace synod::inline SYNOD_ABI::adapters::detail {
+namespace synod::inline SYNOD_ABI::runtime {
 
 struct client_identity {
   std::vector<std::string> names;  ///< in its certificate; none without TLS
@@ -94,6 +94,6 @@ inline std::string audit_line(std::uint64_t unix_ms, client_identity const& who,
          " action=" + action + (missing.empty() ? "" : audit_field("needs", missing));
 }
 
-}  // namespace synod::inline SYNOD_ABI::adapters::detail
+}  // namespace synod::inline SYNOD_ABI::runtime
 
 #include "synod/base/detail/restore_macros.inc"

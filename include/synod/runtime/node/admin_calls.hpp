@@ -27,7 +27,7 @@
 #include "synod/service/member_status.hpp"
 #include "synod/service/metrics.hpp"
 
-namespace synod::inline SYNOD_ABI::adapters::detail {
+namespace synod::inline SYNOD_ABI::runtime {
 
 inline constexpr std::string_view admin_prefix{"\xfe\xffsynod admin 1"};
 
@@ -107,7 +107,7 @@ inline std::vector<std::byte> admin_rejection(call_status why) {
 std::vector<member_status> members_of(node_list const& listed, service_metrics const& now,
                                       auto const& reaches) {
   std::vector<member_status> all;
-  for (peer_location const& each : listed) {
+  for (adapters::peer_location const& each : listed) {
     group_member const* const member = now.members.find(each.node);
     member_role role = each.learner ? member_role::learner : member_role::voter;
     if (member == nullptr || member->joining || member->votes() == each.learner)
@@ -134,15 +134,15 @@ inline std::vector<std::uint64_t> down_among(std::vector<member_status> const& m
 node_list missing_for_quorum(node_list const& now, node_list const& next, auto const& reaches) {
   std::size_t voters = 0;
   node_list away;
-  for (peer_location const& each : next) {
+  for (adapters::peer_location const& each : next) {
     if (each.learner) continue;
     ++voters;
-    peer_location const* const known = find_node(now, each.node);
+    adapters::peer_location const* const known = find_node(now, each.node);
     if (known != nullptr && known->at == each.at && !reaches(each.node)) away.push_back(each);
   }
   return 2 * away.size() < voters ? node_list{} : away;
 }
 
-}  // namespace synod::inline SYNOD_ABI::adapters::detail
+}  // namespace synod::inline SYNOD_ABI::runtime
 
 #include "synod/base/detail/restore_macros.inc"

@@ -22,7 +22,7 @@
 #include "synod/wire/peer_hello.hpp"
 #include "synod/wire/peer_options.hpp"
 
-namespace synod::inline SYNOD_ABI::adapters::detail {
+namespace synod::inline SYNOD_ABI::runtime {
 
 /// Nodes that are all empty bootstrap, even if their `peers` omit members that have the data. Those
 /// dial them. So a new node stops for an outsider that has served with another disk under its ID,
@@ -32,7 +32,7 @@ inline constexpr duration bootstrap_probation = minutes(10);
 
 /// A new cluster of one, or of shards, needs no election timeout. So it serves only after this
 /// time, in which every running node that has a member at its address dials it.
-inline duration listening_period(peer_options const& links) noexcept {
+inline duration listening_period(adapters::peer_options const& links) noexcept {
   duration const pause = links.longest_pause;
   return {pause.ns + pause.ns / 2};
 }
@@ -42,7 +42,7 @@ inline constexpr std::string_view listening_text =
 inline constexpr std::string_view bootstrap_wait_prefix = "bootstrap waits for node ";
 
 inline std::string bootstrap_wait_text(node_list const& missing) {
-  return std::string{bootstrap_wait_prefix} + list_of(missing) +
+  return std::string{bootstrap_wait_prefix} + adapters::list_of(missing) +
          ", which may hold the cluster's data, as this node has none. Start every initial node. To "
          "form a new cluster without them, set bootstrap to majority; to add this node to a "
          "running cluster, empty its directory and let it join";
@@ -78,12 +78,12 @@ struct node_evidence {
   bool has_entries = false;
 };
 
-inline node_evidence evidence_of(peer_identity const& who) {
+inline node_evidence evidence_of(adapters::peer_identity const& who) {
   return {who.node, who.incarnation, {{who.life.value, who.process, {}}}};
 }
 
 struct admission_fault {
-  peer_refusal reason;
+  adapters::peer_refusal reason;
   node_id subject;  ///< whose disk is wrong; 0: the histories differ
 };
 
@@ -94,11 +94,11 @@ struct admission {
 };
 
 /// Why the two cannot be one history; empty if they can.
-inline std::optional<peer_refusal> conflict_between(cluster_history const& own,
-                                                    cluster_history const& other) {
+inline std::optional<adapters::peer_refusal> conflict_between(cluster_history const& own,
+                                                              cluster_history const& other) {
   auto const differ = [](std::string const& what, std::uint64_t found, std::uint64_t expected) {
-    return peer_refusal{hello_refusal::another_history, what + std::to_string(found),
-                        std::to_string(expected)};
+    return adapters::peer_refusal{adapters::hello_refusal::another_history,
+                                  what + std::to_string(found), std::to_string(expected)};
   };
   if (own.cluster_id != 0 && other.cluster_id != 0) {
     if (own.cluster_id == other.cluster_id) return std::nullopt;
@@ -114,24 +114,26 @@ inline std::optional<peer_refusal> conflict_between(cluster_history const& own,
 }
 
 /// What the sighting proves to be wrong with the owner's disk.
-inline std::optional<peer_refusal> disk_fault(node_evidence const& owner,
-                                              disk_sighting const& seen) {
+inline std::optional<adapters::peer_refusal> disk_fault(node_evidence const& owner,
+                                                        disk_sighting const& seen) {
   if (seen.disk != owner.disk) {
     if (SYNOD_MUTANT(wiped_disk_is_admitted, !seen.owns_id, true) ||
         SYNOD_MUTANT(lagging_peers_reject_generations, owner.generation > *seen.owns_id, false))
       return std::nullopt;
     if (*seen.owns_id > owner.generation && owner.has_entries)
-      return refused_for(hello_refusal::superseded, owner.node.value, 0);
-    return refused_for(hello_refusal::another_incarnation, owner.disk, seen.disk);
+      return adapters::refused_for(adapters::hello_refusal::superseded, owner.node.value, 0);
+    return adapters::refused_for(adapters::hello_refusal::another_incarnation, owner.disk,
+                                 seen.disk);
   }
   boot_evidence const& current = owner.boots.back();
   if (seen.process && seen.boot >= owner.boots.front().boot) {
     if (seen.boot > current.boot)
-      return refused_for(hello_refusal::older_life, current.boot, seen.boot);
+      return adapters::refused_for(adapters::hello_refusal::older_life, current.boot, seen.boot);
     if (std::ranges::none_of(owner.boots, [&](boot_evidence const& each) {
           return each.boot == seen.boot && each.process == seen.process;
         }))
-      return refused_for(hello_refusal::second_process, current.boot, seen.boot);
+      return adapters::refused_for(adapters::hello_refusal::second_process, current.boot,
+                                   seen.boot);
   }
   // What a restarted node has learned from a third one must not hide a loss.
   auto const later = std::ranges::find_if(
@@ -139,7 +141,8 @@ inline std::optional<peer_refusal> disk_fault(node_evidence const& owner,
   durable_position held = later != owner.boots.end() ? later->found : current.found;
   if (seen.boot == current.boot) held = owner.position;
   if (SYNOD_MUTANT(reverted_disk_votes, held >= seen.reached, true)) return std::nullopt;
-  return peer_refusal{hello_refusal::lost_state, held.text(), seen.reached.text()};
+  return adapters::peer_refusal{adapters::hello_refusal::lost_state, held.text(),
+                                seen.reached.text()};
 }
 
 inline std::optional<admission_fault> disk_fault(node_evidence const& owner,
@@ -152,8 +155,8 @@ inline std::optional<admission_fault> disk_fault(node_evidence const& owner,
 
 inline admission admit(node_evidence const& self, node_evidence const& peer) {
   std::optional<admission_fault> theirs = disk_fault(peer, self);
-  if (theirs && is_for_a_copy(theirs->reason.why)) return {theirs, {}};
-  std::optional<peer_refusal> conflict = conflict_between(self.history, peer.history);
+  if (theirs && adapters::is_for_a_copy(theirs->reason.why)) return {theirs, {}};
+  std::optional<adapters::peer_refusal> conflict = conflict_between(self.history, peer.history);
   if (SYNOD_MUTANT(histories_mix, !conflict, true)) {
     std::optional<admission_fault> const own = disk_fault(self, peer);
     return {theirs ? theirs : own, own};
@@ -164,23 +167,26 @@ inline admission admit(node_evidence const& self, node_evidence const& peer) {
   bool const is_replaced = known != self.disk && self.history.disk_of(self.node) == self.disk;
   if (SYNOD_MUTANT(second_history_keeps_serving, self.is_provisional, false)) {
     if (is_replaced) {
-      verdict.fences = {refused_for(hello_refusal::another_incarnation, self.disk, known),
-                        self.node};
+      verdict.fences = {
+          adapters::refused_for(adapters::hello_refusal::another_incarnation, self.disk, known),
+          self.node};
     } else if (peer.has_entries) {
       verdict.fences = verdict.rejects;
     }
   }
   bool const compares_ids = self.history.cluster_id != 0 && peer.history.cluster_id != 0;
-  if (theirs && theirs->reason.why == hello_refusal::another_incarnation && !compares_ids) {
+  if (theirs && theirs->reason.why == adapters::hello_refusal::another_incarnation &&
+      !compares_ids) {
     verdict.rejects = theirs;  // the better advice
   } else if (!self.has_entries && verdict.fences && is_replaced) {
-    verdict.rejects = {refused_for(hello_refusal::lost_disk, self.node.value, 0), self.node};
+    verdict.rejects = {
+        adapters::refused_for(adapters::hello_refusal::lost_disk, self.node.value, 0), self.node};
   } else if (!self.has_entries) {
-    verdict.rejects->reason.why = hello_refusal::another_bootstrap;
+    verdict.rejects->reason.why = adapters::hello_refusal::another_bootstrap;
   }
   return verdict;
 }
 
-}  // namespace synod::inline SYNOD_ABI::adapters::detail
+}  // namespace synod::inline SYNOD_ABI::runtime
 
 #include "synod/base/detail/restore_macros.inc"

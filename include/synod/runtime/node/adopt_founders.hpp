@@ -10,17 +10,17 @@
 #include "synod/runtime/node/node_notes.hpp"
 #include "synod/wire/peer_hello.hpp"
 
-namespace synod::inline SYNOD_ABI::adapters::detail {
+namespace synod::inline SYNOD_ABI::runtime {
 
 /// Stores the initial members that a peer names and presents them in later handshakes, unless this
 /// node knows its own. Returns whether it knows them now. A failed write stops the node.
 bool adopt_founders(any_log& log, auto& transport, std::string const& founders) {
   if (log.note(founders_note)) return true;
-  if (founders.empty() || founders == any_founders) return false;
+  if (founders.empty() || founders == adapters::any_founders) return false;
   transport.set_founders(founders);
   return write_note(log, founders_note, founders).code == errc::ok;
 }
 
-}  // namespace synod::inline SYNOD_ABI::adapters::detail
+}  // namespace synod::inline SYNOD_ABI::runtime
 
 #include "synod/base/detail/restore_macros.inc"

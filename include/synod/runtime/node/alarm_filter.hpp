@@ -12,7 +12,7 @@
 #include "synod/machine/detail/caller_stamp.hpp"
 #include "synod/machine/session_commands.hpp"
 
-namespace synod::inline SYNOD_ABI::adapters::detail {
+namespace synod::inline SYNOD_ABI::runtime {
 
 /// `Group` is a `hosted_group`. Backups, changes of members and restarts need the other entries.
 template <class Group>
@@ -30,9 +30,9 @@ bool is_blocked_by_alarm(Group const& group, std::span<std::byte const> entry) {
 
 bool is_blocked_by_alarm(auto const& group, payload entries) {
   for (payload_reader each{entries}; !each.done();) {
-    if (detail::is_blocked_by_alarm(group, each.next())) return true;
+    if (runtime::is_blocked_by_alarm(group, each.next())) return true;
   }
   return false;
 }
 
-}  // namespace synod::inline SYNOD_ABI::adapters::detail
+}  // namespace synod::inline SYNOD_ABI::runtime

@@ -15,7 +15,7 @@
 #include "synod/base/time.hpp"
 #include "synod/runtime/node/node_driver.hpp"
 
-namespace synod::inline SYNOD_ABI::adapters::detail {
+namespace synod::inline SYNOD_ABI::runtime {
 
 /// Outlives its groups. A group with no due alarm costs nothing in `poll`.
 class alarm_queue {
@@ -85,6 +85,6 @@ class alarm_queue {
   std::uint64_t next_sequence_ = 0;
 };
 
-}  // namespace synod::inline SYNOD_ABI::adapters::detail
+}  // namespace synod::inline SYNOD_ABI::runtime
 
 #include "synod/base/detail/restore_macros.inc"

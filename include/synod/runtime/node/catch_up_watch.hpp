@@ -15,7 +15,7 @@
 #include "synod/consensus/log_protocol.hpp"
 #include "synod/replica/log_retention.hpp"
 
-namespace synod::inline SYNOD_ABI::adapters::detail {
+namespace synod::inline SYNOD_ABI::runtime {
 
 /// A follower measures its lag as the time it takes to apply up to a commit index that it has
 /// received. The thresholds for becoming ready and unready are far apart, so that bursts of writes
@@ -124,6 +124,6 @@ class catch_up_watch {
   bool is_far_behind_ = true;  // unlike the phase, it outlasts the leader
 };
 
-}  // namespace synod::inline SYNOD_ABI::adapters::detail
+}  // namespace synod::inline SYNOD_ABI::runtime
 
 #include "synod/base/detail/restore_macros.inc"

@@ -21,7 +21,7 @@
 #include "synod/service/service_options.hpp"
 #include "synod/wire/peer_address.hpp"
 
-namespace synod::inline SYNOD_ABI::adapters::detail {
+namespace synod::inline SYNOD_ABI::runtime {
 
 inline constexpr duration longest_call_timeout = hours(1);
 
@@ -35,8 +35,8 @@ inline service_error blame(std::string const& option, service_error const& cause
   throw service_error(option + ": " + single_line(why), kind);
 }
 
-inline peer_address read_address(std::string const& option, std::string_view text) {
-  auto const read = parse_peer_address(text);
+inline adapters::peer_address read_address(std::string const& option, std::string_view text) {
+  auto const read = adapters::parse_peer_address(text);
   if (!read) refuse(option, "'" + std::string(text) + "': " + read.error().what);
   return *read;
 }
@@ -61,7 +61,7 @@ inline void require_data(std::string const& data) {
 
 /// What `service_options` and `sharded_options` have in common. Throws `service_error`.
 void check_node_options(auto const& o) {
-  if (is_directory(o.data) && o.data.find('\0') != o.data.npos)
+  if (adapters::detail::is_directory(o.data) && o.data.find('\0') != o.data.npos)
     refuse("data", "contains a null character; `synod::in_memory` cannot be part of a path");
   if (!o.administrators.empty() && !o.tls)
     refuse("administrators", "clients are identified by their certificates, so this needs `tls`");
@@ -103,9 +103,10 @@ Options fitted_to_memory(Options o) {
 }
 
 /// Gives the nodes. Throws `service_error`.
-inline std::vector<peer_location> check(service_options const& o) {
-  std::vector<peer_location> nodes;
-  if (auto const wrong = parse_peers(o.peers, nodes, max_service_nodes)) refuse("peers", *wrong);
+inline std::vector<adapters::peer_location> check(service_options const& o) {
+  std::vector<adapters::peer_location> nodes;
+  if (auto const wrong = adapters::parse_peers(o.peers, nodes, adapters::max_service_nodes))
+    refuse("peers", *wrong);
   bool is_named = false;
   for (auto const& node : nodes) is_named = is_named || node.node.value == o.id;
   if (!is_named) refuse("id", "node " + std::to_string(o.id) + " is not among the peers");
@@ -118,27 +119,28 @@ inline std::vector<peer_location> check(service_options const& o) {
   if (!o.data.empty() && o.open_log) refuse("open_log", "cannot be combined with `data`");
   return nodes;
 }
-inline std::vector<peer_address> check(client_options const& o) {
-  std::vector<peer_address> servers;
+inline std::vector<adapters::peer_address> check(client_options const& o) {
+  std::vector<adapters::peer_address> servers;
   std::string list = o.servers;
   for (std::size_t at = 0; (at = list.find(", ", at)) != list.npos;) list.erase(at + 1, 1);
-  auto const wrong = read_entries(list, [&](std::string_view entry) -> std::optional<std::string> {
-    if (entry.find('=') != entry.npos) {
-      return "expected a node's `clients` address, without ID=";
-    }
-    auto const read = parse_peer_address(entry);
-    if (!read) return read.error().what;
-    servers.push_back(*read);
-    return std::nullopt;
-  });
+  auto const wrong = adapters::detail::read_entries(
+      list, [&](std::string_view entry) -> std::optional<std::string> {
+        if (entry.find('=') != entry.npos) {
+          return "expected a node's `clients` address, without ID=";
+        }
+        auto const read = adapters::parse_peer_address(entry);
+        if (!read) return read.error().what;
+        servers.push_back(*read);
+        return std::nullopt;
+      });
   if (wrong) refuse("servers", *wrong);
   check_calls(o.cluster, o.call_timeout, o.max_calls);
   return servers;
 }
 
 /// None where none is wanted. Throws `service_error`.
-inline std::shared_ptr<encryption> open(open_encryption const& tls, bool is_node,
-                                        std::function<void(std::string_view)> events) {
+inline std::shared_ptr<adapters::encryption> open(open_encryption const& tls, bool is_node,
+                                                  std::function<void(std::string_view)> events) {
   if (!tls) return nullptr;
   std::string wrong;
   auto opened = tls({is_node, std::move(events)}, wrong);
@@ -146,6 +148,6 @@ inline std::shared_ptr<encryption> open(open_encryption const& tls, bool is_node
   return opened;
 }
 
-}  // namespace synod::inline SYNOD_ABI::adapters::detail
+}  // namespace synod::inline SYNOD_ABI::runtime
 
 #include "synod/base/detail/restore_macros.inc"

@@ -26,7 +26,7 @@
 #include "synod/runtime/node/access_rules.hpp"
 #include "synod/runtime/node/node_driver.hpp"
 
-namespace synod::inline SYNOD_ABI::adapters::detail {
+namespace synod::inline SYNOD_ABI::runtime {
 
 /// The entries of a proposal that may enter the log.
 struct guarded_proposal {
@@ -91,7 +91,7 @@ class client_guard {
       return stamp(who, entries, max_bytes, judge, respond);
     auto const is_denied = [&](std::uint32_t offset, std::span<std::byte const> entry,
                                std::size_t) { return !judge(offset, entry).is_allowed; };
-    return {detail::admitted_prefix(entries, is_denied, respond)};
+    return {runtime::admitted_prefix(entries, is_denied, respond)};
   }
   /// For calls from within the node's process, so that their leases have an owner too.
   static admitted admit_own(payload entries, std::size_t max_bytes, responder const& respond) {
@@ -157,7 +157,7 @@ class client_guard {
                          std::span<std::byte const> entry, responder const& respond) const {
     using machine::session_verb;
     if (machine::detail::without_stamp(entry).size() != entry.size()) {  // only nodes stamp
-      detail::reject_entry(offset, {}, machine::session_status::bad_command, respond);
+      runtime::reject_entry(offset, {}, machine::session_status::bad_command, respond);
       return {};
     }
     if (auto const request = machine::detail::request_in(entry)) {
@@ -165,15 +165,16 @@ class client_guard {
       if (!decision.is_allowed || decision.is_administrative)
         decision.is_allowed = audit(who, decision, by.describe(request->command), *request);
       if (!decision.is_allowed) {
-        detail::reject_entry(offset, *request, machine::session_status::ok, respond,
-                             machine::detail::denied_response);
+        runtime::reject_entry(offset, *request, machine::session_status::ok, respond,
+                              machine::detail::denied_response);
       }
       return decision;
     }
-    bool const lists = has_verb(entry, session_verb::list_limits);
+    bool const lists = has_verb(entry, machine::session_verb::list_limits);
     bool const seals = !entry.empty() && entry.front() == machine::detail::seal_verb;
-    if (!lists && !seals && !has_verb(entry, session_verb::set_limit) &&
-        !has_verb(entry, session_verb::nodes) && !has_verb(entry, session_verb::amend_nodes))
+    if (!lists && !seals && !has_verb(entry, machine::session_verb::set_limit) &&
+        !has_verb(entry, machine::session_verb::nodes) &&
+        !has_verb(entry, machine::session_verb::amend_nodes))
       return {true};
     bool is_allowed = by.may_manage(who, !lists);
     if (!is_allowed || !lists) {
@@ -182,7 +183,7 @@ class client_guard {
           {.is_allowed = is_allowed, .missing = is_allowed ? "" : by.missing_to_manage(!lists)},
           lists ? "list_limits" : change_in(entry));
     }
-    if (!is_allowed) detail::reject_entry(offset, {}, machine::detail::denied_entry, respond);
+    if (!is_allowed) runtime::reject_entry(offset, {}, machine::detail::denied_entry, respond);
     return {is_allowed};
   }
   static std::string change_in(std::span<std::byte const> entry) {
@@ -219,6 +220,6 @@ class client_guard {
   node_driver const& clock_;
 };
 
-}  // namespace synod::inline SYNOD_ABI::adapters::detail
+}  // namespace synod::inline SYNOD_ABI::runtime
 
 #include "synod/base/detail/restore_macros.inc"

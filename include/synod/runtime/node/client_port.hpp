@@ -23,7 +23,7 @@
 #include "synod/runtime/node/peer_links.hpp"
 #include "synod/runtime/node/report_once.hpp"
 
-namespace synod::inline SYNOD_ABI::adapters::detail {
+namespace synod::inline SYNOD_ABI::runtime {
 
 /// Names a client's connection. Above the IDs of a sharded service's nodes.
 using client_id = std::uint64_t;
@@ -38,11 +38,11 @@ class client_codec {
  public:
   virtual cluster_identity identity() const = 0;
   /// Why this client is rejected; empty if it is not. Sets the `hello` of the link.
-  virtual result<std::optional<peer_refusal>> check_hello(peer_link&,
-                                                          std::span<std::byte const>) = 0;
-  virtual peer_refusal refusal_at_limit(std::string const& why) const = 0;
+  virtual result<std::optional<adapters::peer_refusal>> check_hello(peer_link&,
+                                                                    std::span<std::byte const>) = 0;
+  virtual adapters::peer_refusal refusal_at_limit(std::string const& why) const = 0;
   /// For the log. Empty: not worth a line.
-  virtual std::string text_of(peer_refusal const& why) const { return to_text(why); }
+  virtual std::string text_of(adapters::peer_refusal const& why) const { return to_text(why); }
   /// Answers the hello of an admitted client.
   virtual void welcome(peer_link&) = 0;
   virtual std::optional<error> on_request(client_id, peer_link&, frame_kind,
@@ -58,7 +58,7 @@ class client_port final : private link_protocol {
   using warning_sink = std::function<void(std::string const& who, std::string const& why)>;
 
   /// `warn` is called at most once a minute for the same address and reason.
-  client_port(alarm_queue& host, peer_options const& options, std::size_t max_clients,
+  client_port(alarm_queue& host, adapters::peer_options const& options, std::size_t max_clients,
               client_codec& codec, warning_sink warn)
       : host_(host),
         max_clients_(max_clients),
@@ -144,7 +144,7 @@ class client_port final : private link_protocol {
       if (std::string const why = codec_.text_of(**wrong); !why.empty()) report(link, why);
       peer_links::reject(link, **wrong);
     } else if (access_ != nullptr && access_->blocks_clients()) {
-      peer_links::reject(link, {hello_refusal::lacks_rules, {}, {}});
+      peer_links::reject(link, {adapters::hello_refusal::lacks_rules, {}, {}});
     } else if (link.has_reserved_descriptor) {
       peer_links::reject(link, codec_.refusal_at_limit(no_descriptors));
     } else if (size() >= max_clients_) {
@@ -209,6 +209,6 @@ class client_port final : private link_protocol {
   peer_links links_;
 };
 
-}  // namespace synod::inline SYNOD_ABI::adapters::detail
+}  // namespace synod::inline SYNOD_ABI::runtime
 
 #include "synod/base/detail/restore_macros.inc"

@@ -18,7 +18,7 @@
 #include "synod/base/mutant.hpp"
 #include "synod/runtime/node/cluster_identity.hpp"
 
-namespace synod::inline SYNOD_ABI::adapters::detail {
+namespace synod::inline SYNOD_ABI::runtime {
 
 /// A client with several servers first surveys them. It then keeps to one cluster and its
 /// successors. Servers are named by their addresses.
@@ -205,6 +205,6 @@ class cluster_choice {
   std::string chosen_at_;  // the server that showed it last
 };
 
-}  // namespace synod::inline SYNOD_ABI::adapters::detail
+}  // namespace synod::inline SYNOD_ABI::runtime
 
 #include "synod/base/detail/restore_macros.inc"

@@ -19,7 +19,7 @@
 #include "synod/runtime/node/node_notes.hpp"
 #include "synod/wire/peer_address.hpp"
 
-namespace synod::inline SYNOD_ABI::adapters::detail {
+namespace synod::inline SYNOD_ABI::runtime {
 
 struct initial_disk {
   node_id node;
@@ -47,7 +47,7 @@ struct cluster_history {
     if (cluster_id == 0) cluster_id = other.cluster_id;
     is_upgraded = is_upgraded || other.is_upgraded;
     for (initial_disk const& each : other.disks) {
-      if (!disk_of(each.node) && disks.size() < max_service_nodes) disks.push_back(each);
+      if (!disk_of(each.node) && disks.size() < adapters::max_service_nodes) disks.push_back(each);
     }
   }
 
@@ -71,7 +71,7 @@ inline std::optional<cluster_history> parse_history(std::string_view text) {
   history.is_upgraded = upgraded != 0;
   while (!text.empty()) {
     initial_disk& disk = history.disks.emplace_back();
-    if (history.disks.size() > max_service_nodes || !take(disk.node.value) ||
+    if (history.disks.size() > adapters::max_service_nodes || !take(disk.node.value) ||
         !take(disk.incarnation))
       return std::nullopt;
   }
@@ -100,6 +100,6 @@ inline result<cluster_history> open_history(any_log& log, node_id self, bool joi
   return history;
 }
 
-}  // namespace synod::inline SYNOD_ABI::adapters::detail
+}  // namespace synod::inline SYNOD_ABI::runtime
 
 #include "synod/base/detail/restore_macros.inc"

@@ -19,7 +19,7 @@
 #include "synod/machine/detail/append.hpp"
 #include "synod/reflect/decode.hpp"
 
-namespace synod::inline SYNOD_ABI::adapters::detail {
+namespace synod::inline SYNOD_ABI::runtime {
 
 struct cluster_identity {
   struct disk {
@@ -119,6 +119,6 @@ inline kinship kinship_of(cluster_identity const& other, cluster_identity const&
                                                        : kinship::unrelated;
 }
 
-}  // namespace synod::inline SYNOD_ABI::adapters::detail
+}  // namespace synod::inline SYNOD_ABI::runtime
 
 #include "synod/base/detail/restore_macros.inc"

@@ -14,7 +14,7 @@
 #include "synod/raft/state.hpp"
 #include "synod/raft/transfer.hpp"
 
-namespace synod::inline SYNOD_ABI::adapters::detail {
+namespace synod::inline SYNOD_ABI::runtime {
 
 /// A follower with a hung disk answers heartbeats, so a leader that needs it neither commits nor
 /// steps down. If the voters that the leader does not reach would complete a quorum, it hands over
@@ -86,6 +86,6 @@ class commit_watch {
   std::uint64_t acknowledged_ = 0;  // changes with the term, and when a follower catches up
 };
 
-}  // namespace synod::inline SYNOD_ABI::adapters::detail
+}  // namespace synod::inline SYNOD_ABI::runtime
 
 #include "synod/base/detail/restore_macros.inc"

@@ -13,7 +13,7 @@
 #include "synod/base/abi.hpp"
 #include "synod/service/detail/metrics_writer.hpp"
 
-namespace synod::inline SYNOD_ABI::detail {
+namespace synod::inline SYNOD_ABI::runtime {
 
 /// Does nothing for an empty cause.
 inline void add_cause(std::string& causes, std::string_view cause) {
@@ -55,15 +55,15 @@ inline std::string degradation_text(std::vector<std::uint64_t> const& down,
   return causes;
 }
 
-inline void write_nodes(metrics_writer& out, std::size_t members,
+inline void write_nodes(detail::metrics_writer& out, std::size_t members,
                         std::vector<std::uint64_t> const& down) {
   out.add("nodes", "Members of the service.", members);
   out.add("nodes_down", "Members that this node is not connected to.", down.size());
   out.family("node_down", "Each member that this node is not connected to.");
   for (std::uint64_t const each : down)
-    out.sample(1, metrics_writer::label("node", std::to_string(each)));
+    out.sample(1, detail::metrics_writer::label("node", std::to_string(each)));
 }
 
-}  // namespace synod::inline SYNOD_ABI::detail
+}  // namespace synod::inline SYNOD_ABI::runtime
 
 #include "synod/base/detail/restore_macros.inc"

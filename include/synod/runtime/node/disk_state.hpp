@@ -25,18 +25,18 @@
 #include "synod/runtime/node/snapshot_worker.hpp"
 
 namespace synod::inline SYNOD_ABI {
-
 class any_log;
+}  // namespace synod::inline SYNOD_ABI
 
-namespace detail {
+namespace synod::inline SYNOD_ABI::runtime {
 
 /// The log's snapshot of such a machine is usually a stub, which has the sessions and leaves the
 /// rest in the database. A full snapshot is taken only for a follower or a backup.
 class disk_state : public std::enable_shared_from_this<disk_state> {
  public:
   using sessions = machine::sessions<any_typed_machine>;
-  using worker = adapters::detail::snapshot_worker;
-  using target = adapters::detail::snapshot_target<sessions>;
+  using worker = runtime::snapshot_worker;
+  using target = runtime::snapshot_target<sessions>;
 
   /// Runs a step of the database's thread later. `is_bulk`: it loads a snapshot.
   using scheduler = std::function<void(std::function<void()> step, bool is_bulk)>;
@@ -138,8 +138,6 @@ disk_state* disk_of([[maybe_unused]] Sessions const& state) noexcept {
   return nullptr;
 }
 
-}  // namespace detail
-
-}  // namespace synod::inline SYNOD_ABI
+}  // namespace synod::inline SYNOD_ABI::runtime
 
 #include "synod/base/detail/restore_macros.inc"

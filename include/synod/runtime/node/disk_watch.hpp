@@ -11,7 +11,7 @@
 #include "synod/base/time.hpp"
 #include "synod/service/load_metrics.hpp"
 
-namespace synod::inline SYNOD_ABI::adapters::detail {
+namespace synod::inline SYNOD_ABI::runtime {
 
 class disk_watch {
  public:
@@ -47,6 +47,6 @@ class disk_watch {
   instant since_;
 };
 
-}  // namespace synod::inline SYNOD_ABI::adapters::detail
+}  // namespace synod::inline SYNOD_ABI::runtime
 
 #include "synod/base/detail/restore_macros.inc"

@@ -23,7 +23,7 @@
 #include "synod/service/detail/divergence_note.hpp"
 #include "synod/service/detail/service_error.hpp"
 
-namespace synod::inline SYNOD_ABI::adapters::detail {
+namespace synod::inline SYNOD_ABI::runtime {
 
 /// Where a verdict survives a restart.
 struct verdict_store {
@@ -182,6 +182,6 @@ class divergence_guard {
   log_index last_dispute_;
 };
 
-}  // namespace synod::inline SYNOD_ABI::adapters::detail
+}  // namespace synod::inline SYNOD_ABI::runtime
 
 #include "synod/base/detail/restore_macros.inc"

@@ -21,7 +21,7 @@
 #include "synod/service/any_log.hpp"
 #include "synod/wire/peer_hello.hpp"
 
-namespace synod::inline SYNOD_ABI::adapters::detail {
+namespace synod::inline SYNOD_ABI::runtime {
 
 /// Never decreases on one disk: an acknowledged entry is removed only in a later term.
 struct durable_position {
@@ -87,7 +87,7 @@ class shared_marks {
 /// after a revert.
 class durable_marks {
  public:
-  void connected(peer_identity const& peer) {
+  void connected(adapters::peer_identity const& peer) {
     entry& known = peers_[peer.node];
     if (known.mark.incarnation != peer.incarnation) known.mark = {peer.incarnation, {}, {}};
     known.current = peer.life;
@@ -125,6 +125,6 @@ class durable_marks {
   std::map<node_id, entry> peers_;
 };
 
-}  // namespace synod::inline SYNOD_ABI::adapters::detail
+}  // namespace synod::inline SYNOD_ABI::runtime
 
 #include "synod/base/detail/restore_macros.inc"

@@ -15,7 +15,7 @@
 #include "synod/runtime/node/group_table.hpp"
 #include "synod/runtime/node/snapshot_worker.hpp"
 
-namespace synod::inline SYNOD_ABI::adapters::detail {
+namespace synod::inline SYNOD_ABI::runtime {
 
 struct log_usage {
   std::uint64_t bytes = 0;
@@ -163,6 +163,6 @@ class group_compactor {
   instant next_selection_;
 };
 
-}  // namespace synod::inline SYNOD_ABI::adapters::detail
+}  // namespace synod::inline SYNOD_ABI::runtime
 
 #include "synod/base/detail/restore_macros.inc"

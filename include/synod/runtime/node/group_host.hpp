@@ -22,7 +22,7 @@
 #include "synod/runtime/node/rejection_tally.hpp"
 #include "synod/runtime/node/state_check.hpp"
 
-namespace synod::inline SYNOD_ABI::adapters::detail {
+namespace synod::inline SYNOD_ABI::runtime {
 
 /// `Group` is derived from `hosted_group`. The owner touches a group before it uses the replica,
 /// and then runs a turn: `fire_timers` if they are due, `begin_turn`, its own work, and `end_turn`.
@@ -188,6 +188,6 @@ class group_host {
   instant next_timer_ = group_timers::never;
 };
 
-}  // namespace synod::inline SYNOD_ABI::adapters::detail
+}  // namespace synod::inline SYNOD_ABI::runtime
 
 #include "synod/base/detail/restore_macros.inc"

@@ -23,7 +23,7 @@
 #include "synod/runtime/node/memory_watch.hpp"
 #include "synod/runtime/node/quota_pacer.hpp"
 
-namespace synod::inline SYNOD_ABI::adapters::detail {
+namespace synod::inline SYNOD_ABI::runtime {
 
 struct space_usage {
   space_rules::saved_state saved;
@@ -488,6 +488,6 @@ class group_space {
   std::uint64_t log_rejections_ = 0;
 };
 
-}  // namespace synod::inline SYNOD_ABI::adapters::detail
+}  // namespace synod::inline SYNOD_ABI::runtime
 
 #include "synod/base/detail/restore_macros.inc"

@@ -18,7 +18,7 @@
 #include "synod/runtime/node/node_reports.hpp"
 #include "synod/runtime/node/space_rules.hpp"
 
-namespace synod::inline SYNOD_ABI::adapters::detail {
+namespace synod::inline SYNOD_ABI::runtime {
 
 using group_id = std::uint32_t;
 
@@ -120,6 +120,6 @@ class group_table {
   std::size_t size_ = 0;
 };
 
-}  // namespace synod::inline SYNOD_ABI::adapters::detail
+}  // namespace synod::inline SYNOD_ABI::runtime
 
 #include "synod/base/detail/restore_macros.inc"

@@ -12,7 +12,7 @@
 #include "synod/base/detail/timer_queue.hpp"
 #include "synod/runtime/node/group_table.hpp"
 
-namespace synod::inline SYNOD_ABI::adapters::detail {
+namespace synod::inline SYNOD_ABI::runtime {
 
 class group_timers {
  public:
@@ -68,6 +68,6 @@ class group_timers {
   instant held_until_;
 };
 
-}  // namespace synod::inline SYNOD_ABI::adapters::detail
+}  // namespace synod::inline SYNOD_ABI::runtime
 
 #include "synod/base/detail/restore_macros.inc"

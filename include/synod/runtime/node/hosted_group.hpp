@@ -30,7 +30,7 @@
 #include "synod/runtime/node/snapshot_buffer.hpp"
 #include "synod/runtime/node/snapshot_streams.hpp"
 
-namespace synod::inline SYNOD_ABI::adapters::detail {
+namespace synod::inline SYNOD_ABI::runtime {
 
 /// `Machine` is a `sessions`. `Self` connects the replica to its node, and defines:
 ///
@@ -48,7 +48,7 @@ template <class Self, class Core, class Machine>
 class hosted_group {
   static constexpr bool takes_chunks = raft::is_message<typename Core::message>;
 
-  static constexpr bool may_be_on_disk = synod::detail::may_be_on_disk<Machine>;
+  static constexpr bool may_be_on_disk = runtime::may_be_on_disk<Machine>;
 
   struct sender {
     Self* group;
@@ -109,7 +109,7 @@ class hosted_group {
       return group.host != nullptr ? &group.host->budget : nullptr;
     }
     instant lease_clock() const noexcept { return group.lease_clock(); }
-    synod::detail::disk_state* synod_database() const noexcept
+    runtime::disk_state* synod_database() const noexcept
       requires may_be_on_disk
     {
       return group.disk.get();
@@ -121,7 +121,7 @@ class hosted_group {
       return group.rejections.limit(applied, group.log());
     }
     bool synod_blocks(payload entries) const noexcept {
-      return group.has_alarm && detail::is_blocked_by_alarm(group, entries);
+      return group.has_alarm && runtime::is_blocked_by_alarm(group, entries);
     }
     bool synod_blocks(std::span<std::byte const> query) const noexcept {
       return group.has_alarm && !group.serves_under_alarm(query);
@@ -166,7 +166,7 @@ class hosted_group {
   memory_usage memory;
   check_status<state_type> check;
   rejection_vote rejections;
-  std::shared_ptr<synod::detail::disk_state> disk;  ///< null for a machine in memory
+  std::shared_ptr<runtime::disk_state> disk;  ///< null for a machine in memory
 
   group_id id() const noexcept { return id_; }
   replica_type& replica() noexcept { return *replica_; }
@@ -239,7 +239,7 @@ class hosted_group {
     snapshot_worker* const background = replica_->saves_in_place() ? nullptr : worker();
     if (background != nullptr && background->is_busy()) return true;
     measures_at_ = replica_->applied();
-    if constexpr (std::same_as<state_type, synod::detail::any_typed_machine>) {
+    if constexpr (std::same_as<state_type, runtime::any_typed_machine>) {
       // A few thousand elements are quick to count, however long their strings are.
       Machine const& state = replica_->machine();
       if (!disk && state.open_sessions() < 256 &&
@@ -342,7 +342,7 @@ class hosted_group {
 
   error start_replica(typename Core::options const& core, replica_options options, Machine initial,
                       instant now) {
-    if (auto* const database = synod::detail::disk_of(initial)) {
+    if (auto* const database = runtime::disk_of(initial)) {
       disk = database->shared_from_this();
       options.snapshot_in_place_bytes = 0;
       // The log is in memory, and the state may be far larger than that.
@@ -421,7 +421,7 @@ class hosted_group {
   /// No command prompts a check any more, but other members may form a majority.
   SYNOD_NOINLINE void applied_under_alarm(std::span<std::byte const> entry) noexcept {
     withholds_response_ = SYNOD_MUTANT(alarm_responds_to_logged_commands,
-                                       detail::is_blocked_by_alarm(self(), entry), false);
+                                       runtime::is_blocked_by_alarm(self(), entry), false);
     if (SYNOD_MUTANT(alarm_outlives_its_members, entry.empty(), false)) check.is_unchecked = true;
   }
   void note_size(std::uint64_t bytes) noexcept {
@@ -492,6 +492,6 @@ class hosted_group {
   std::unique_ptr<snapshot_worker> worker_;
 };
 
-}  // namespace synod::inline SYNOD_ABI::adapters::detail
+}  // namespace synod::inline SYNOD_ABI::runtime
 
 #include "synod/base/detail/restore_macros.inc"

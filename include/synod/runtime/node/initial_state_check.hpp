@@ -13,7 +13,7 @@
 #include "synod/machine/detail/session_history.hpp"
 #include "synod/machine/limit_visitor.hpp"
 
-namespace synod::inline SYNOD_ABI::adapters::detail {
+namespace synod::inline SYNOD_ABI::runtime {
 
 /// `initial` and `current` are `machine::sessions`.
 class initial_state_check {
@@ -56,6 +56,6 @@ class initial_state_check {
   std::map<std::string, std::uint64_t> limits_;
 };
 
-}  // namespace synod::inline SYNOD_ABI::adapters::detail
+}  // namespace synod::inline SYNOD_ABI::runtime
 
 #include "synod/base/detail/restore_macros.inc"

@@ -24,7 +24,7 @@
 #include "synod/runtime/node/snapshot_buffer.hpp"
 #include "synod/runtime/node/snapshot_worker.hpp"
 
-namespace synod::inline SYNOD_ABI::adapters::detail {
+namespace synod::inline SYNOD_ABI::runtime {
 
 /// A failed attempt is counted, and retried after a pause. `Background` is constructed from its
 /// `loop`, and provides:
@@ -195,6 +195,6 @@ class background_snapshots final : public snapshot_worker {
   Background jobs_;
 };
 
-}  // namespace synod::inline SYNOD_ABI::adapters::detail
+}  // namespace synod::inline SYNOD_ABI::runtime
 
 #include "synod/base/detail/restore_macros.inc"

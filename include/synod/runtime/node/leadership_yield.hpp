@@ -11,7 +11,7 @@
 #include "synod/base/time.hpp"
 #include "synod/consensus/log_protocol.hpp"
 
-namespace synod::inline SYNOD_ABI::adapters::detail {
+namespace synod::inline SYNOD_ABI::runtime {
 
 /// A lagging follower sits out one election. It may have the only log that can win, so it runs in
 /// the next, and then hands over to a voter that is ready.
@@ -67,4 +67,4 @@ class leadership_yield {
   std::optional<instant> transfers_at_;
 };
 
-}  // namespace synod::inline SYNOD_ABI::adapters::detail
+}  // namespace synod::inline SYNOD_ABI::runtime

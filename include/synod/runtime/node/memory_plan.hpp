@@ -12,7 +12,7 @@
 #include "synod/base/abi.hpp"
 #include "synod/service/detail/service_error.hpp"
 
-namespace synod::inline SYNOD_ABI::adapters::detail {
+namespace synod::inline SYNOD_ABI::runtime {
 
 /// A limit is `floor`, plus what `percent` of the state's allowance buys at `unit_bytes` each.
 struct memory_share {
@@ -108,6 +108,6 @@ class memory_plan {
   char const* cause_ = "a node";
 };
 
-}  // namespace synod::inline SYNOD_ABI::adapters::detail
+}  // namespace synod::inline SYNOD_ABI::runtime
 
 #include "synod/base/detail/restore_macros.inc"

@@ -18,7 +18,7 @@
 #include "synod/runtime/node/snapshot_throttle.hpp"
 #include "synod/runtime/node/space_rules.hpp"
 
-namespace synod::inline SYNOD_ABI::adapters::detail {
+namespace synod::inline SYNOD_ABI::runtime {
 
 /// One group's part of the totals.
 struct memory_usage {
@@ -113,7 +113,7 @@ class memory_watch {
   /// down.
   void on_chunk(snapshot_chunk const& chunk, instant now) noexcept {
     if (!has_limit()) return;
-    if (chunk.at.index != throttle_.snapshot()) throttle_ = synod::detail::snapshot_throttle{cap_};
+    if (chunk.at.index != throttle_.snapshot()) throttle_ = runtime::snapshot_throttle{cap_};
     throttle_.on_chunk(chunk, now);
     if (throttle_.is_sending(now)) keeps_log_until_ = now + seconds(5);
   }
@@ -155,12 +155,12 @@ class memory_watch {
   std::uint64_t failed_ = 0;
   std::uint64_t cap_ = space_rules::unlimited;
   std::optional<instant> at_cap_since_;
-  synod::detail::snapshot_throttle throttle_;
+  runtime::snapshot_throttle throttle_;
   instant keeps_log_until_;
   bool is_full_ = false;
   bool is_throttled_ = false;
 };
 
-}  // namespace synod::inline SYNOD_ABI::adapters::detail
+}  // namespace synod::inline SYNOD_ABI::runtime
 
 #include "synod/base/detail/restore_macros.inc"

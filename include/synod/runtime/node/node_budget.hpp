@@ -14,7 +14,7 @@
 #include "synod/runtime/node/node_driver.hpp"
 #include "synod/service/load_metrics.hpp"
 
-namespace synod::inline SYNOD_ABI::adapters::detail {
+namespace synod::inline SYNOD_ABI::runtime {
 
 class node_budget final : public turn_budget {
  public:
@@ -41,6 +41,6 @@ class node_budget final : public turn_budget {
   node_driver& driver_;
 };
 
-}  // namespace synod::inline SYNOD_ABI::adapters::detail
+}  // namespace synod::inline SYNOD_ABI::runtime
 
 #include "synod/base/detail/restore_macros.inc"

@@ -1,7 +1,5 @@
 // SPDX-License-Identifier: BSL-1.0
 // What a node needs from its environment. The Asio adapter and the simulator implement it.
-//
-// node/ and wire/ use the namespace `adapters`, in which their public names were released.
 #pragma once
 
 #include "synod/base/detail/suspend_macros.inc"
@@ -19,7 +17,7 @@
 #include "synod/service/detail/service_error.hpp"
 #include "synod/wire/peer_address.hpp"
 
-namespace synod::inline SYNOD_ABI::adapters::detail {
+namespace synod::inline SYNOD_ABI::runtime {
 
 /// The events of a `peer_network`. The caller keeps the link alive during each call.
 class link_events {
@@ -49,11 +47,11 @@ class link_events {
 class peer_network {
  public:
   /// Returns the error, if any.
-  virtual maybe_error listen(peer_address const& at) = 0;
+  virtual maybe_error listen(adapters::peer_address const& at) = 0;
   virtual std::uint16_t port() const = 0;
   virtual void start_accepting() = 0;
   /// One dial at a time for each node.
-  virtual void dial(peer_location const& to) = 0;
+  virtual void dial(adapters::peer_location const& to) = 0;
   virtual void cancel_dial(node_id node) = 0;
   /// Stops accepting and dialing. Existing links stay.
   virtual void stop() = 0;
@@ -77,13 +75,13 @@ class node_driver {
   /// Calls `alarm_queue::poll` at that time or earlier, but not before returning. Empty: nothing
   /// is due.
   virtual void set_timer(std::optional<instant> due) = 0;
-  virtual std::shared_ptr<peer_network> make_network(peer_options const& options,
+  virtual std::shared_ptr<peer_network> make_network(adapters::peer_options const& options,
                                                      link_events& events) = 0;
 
  protected:
   ~node_driver() = default;
 };
 
-}  // namespace synod::inline SYNOD_ABI::adapters::detail
+}  // namespace synod::inline SYNOD_ABI::runtime
 
 #include "synod/base/detail/restore_macros.inc"

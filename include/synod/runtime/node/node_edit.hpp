@@ -16,12 +16,12 @@
 #include "synod/base/abi.hpp"
 #include "synod/wire/peer_address.hpp"
 
-namespace synod::inline SYNOD_ABI::adapters::detail {
+namespace synod::inline SYNOD_ABI::runtime {
 
 /// What an entry omits stays as it is.
 struct node_edit {
   node_id node;
-  std::optional<peer_address> address;
+  std::optional<adapters::peer_address> address;
   std::optional<std::string> zone;
   std::optional<std::uint32_t> weight;
   std::optional<bool> is_learner;
@@ -61,32 +61,34 @@ inline std::optional<std::string> read_setting(std::string_view text, node_edit&
 
 inline std::optional<std::string> parse_node_edits(std::string_view list,
                                                    std::vector<node_edit>& edits) {
-  return read_entries(list, [&](std::string_view entry) -> std::optional<std::string> {
-    if (edits.size() == 1000) return "more than 1000 nodes";
-    node_edit edit;
-    std::size_t slash = entry.find('/');
-    std::string_view const head = entry.substr(0, slash);
-    if (head.find('=') != head.npos) {
-      peer_location moved;
-      if (auto wrong = read_peer(head, moved)) return wrong;
-      if (moved.at.port == 0) return "port 0: the other nodes must know the port";
-      edit.node = moved.node;
-      edit.address = moved.at;
-    } else if (slash == entry.npos ||
-               !read_number_within<std::uint64_t>(head, 1, UINT64_MAX, edit.node.value)) {
-      return "expected ID=HOST:PORT or ID/SETTING";
-    }
-    while (slash != entry.npos) {
-      entry.remove_prefix(slash + 1);
-      slash = entry.find('/');
-      if (auto wrong = read_setting(entry.substr(0, slash), edit)) return wrong;
-    }
-    if (std::ranges::count(edits, edit.node, &node_edit::node) != 0) return "the ID is given twice";
-    edits.push_back(edit);
-    return std::nullopt;
-  });
+  return adapters::detail::read_entries(
+      list, [&](std::string_view entry) -> std::optional<std::string> {
+        if (edits.size() == 1000) return "more than 1000 nodes";
+        node_edit edit;
+        std::size_t slash = entry.find('/');
+        std::string_view const head = entry.substr(0, slash);
+        if (head.find('=') != head.npos) {
+          adapters::peer_location moved;
+          if (auto wrong = adapters::detail::read_peer(head, moved)) return wrong;
+          if (moved.at.port == 0) return "port 0: the other nodes must know the port";
+          edit.node = moved.node;
+          edit.address = moved.at;
+        } else if (slash == entry.npos ||
+                   !read_number_within<std::uint64_t>(head, 1, UINT64_MAX, edit.node.value)) {
+          return "expected ID=HOST:PORT or ID/SETTING";
+        }
+        while (slash != entry.npos) {
+          entry.remove_prefix(slash + 1);
+          slash = entry.find('/');
+          if (auto wrong = read_setting(entry.substr(0, slash), edit)) return wrong;
+        }
+        if (std::ranges::count(edits, edit.node, &node_edit::node) != 0)
+          return "the ID is given twice";
+        edits.push_back(edit);
+        return std::nullopt;
+      });
 }
 
-}  // namespace synod::inline SYNOD_ABI::adapters::detail
+}  // namespace synod::inline SYNOD_ABI::runtime
 
 #include "synod/base/detail/restore_macros.inc"

@@ -15,7 +15,7 @@
 #include "synod/runtime/node/node_list.hpp"
 #include "synod/service/any_log.hpp"
 
-namespace synod::inline SYNOD_ABI::adapters {
+namespace synod::inline SYNOD_ABI::runtime {
 
 /// How many calls the program had retired that last started on this log.
 inline constexpr std::string_view retired_calls_note = "retired calls";
@@ -30,7 +30,6 @@ inline constexpr char const* old_copy_advice =
     "one may lack acknowledged votes and entries. Replace the node, using a new ID and an empty "
     "directory";
 
-namespace detail {
 inline constexpr char const* conflict_advice =
     "the cluster was bootstrapped twice, and this node has met the other history. Keep all "
     "directories, and choose the history that holds your data. If its majority runs, replace this "
@@ -43,7 +42,6 @@ inline bool take_decimal(std::string_view& text, std::uint64_t& number) {
   text.remove_prefix(static_cast<std::size_t>(end - text.data()));
   return failed == std::errc{};
 }
-}  // namespace detail
 
 /// On disk when it returns.
 inline error write_note(any_log& log, std::string_view name, std::string_view text) {
@@ -92,15 +90,13 @@ inline std::string members_in(any_log const& log) {
   if (auto const last = log.wide().configuration_before({max_index})) {
     for (group_member const& one : last->who.members) held.push_back({one.node, {}, one.learner});
   }
-  return list_of(held);
+  return adapters::list_of(held);
 }
 
-namespace detail {
 inline bool is_sole_member(any_log const& log) {
   auto const last = log.wide().configuration_before({max_index});
   return last && last->who.members.size() == 1;
 }
-}  // namespace detail
 
 /// Whether the log holds nothing but the list that it was founded with.
 inline bool is_unused(any_log const& log) {
@@ -129,7 +125,7 @@ inline result<bool> found_if_empty(any_log& log, node_list const& nodes, bool jo
     return refused(old_copy_advice);
   }
   if (!log.note(synod::detail::conflict_note).value_or("").empty())
-    return refused(detail::conflict_advice);
+    return refused(runtime::conflict_advice);
   if (log.note(protocol_note).value_or(agrees_by) != agrees_by) {
     return refused(
         "the log was written by another protocol. Start with the one that it was created "
@@ -148,4 +144,4 @@ inline result<bool> found_if_empty(any_log& log, node_list const& nodes, bool jo
   return static_cast<bool>(founded);
 }
 
-}  // namespace synod::inline SYNOD_ABI::adapters
+}  // namespace synod::inline SYNOD_ABI::runtime

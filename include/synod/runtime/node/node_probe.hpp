@@ -21,7 +21,7 @@
 #include "synod/service/detail/recovery_notes.hpp"
 #include "synod/wire/peer_hello.hpp"
 
-namespace synod::inline SYNOD_ABI::adapters::detail {
+namespace synod::inline SYNOD_ABI::runtime {
 
 struct probe_result {
   enum class state : std::uint8_t {
@@ -30,24 +30,25 @@ struct probe_result {
     joining,  ///< an empty node that waits for a cluster
     running,
   };
-  peer_location target;
+  adapters::peer_location target;
   state found = state::absent;
   std::string founders = {};  ///< of its cluster, if it names them
   bool has_leader = false;
 };
 
 /// The readable entries of lists of nodes, one for each address.
-inline std::vector<peer_location> probe_targets(std::string_view lists) {
-  std::vector<peer_location> all;
-  (void)read_entries(lists, [&](std::string_view entry) -> std::optional<std::string> {
-    peer_location one;
-    if (read_peer(entry, one) || one.at.port == 0) return std::nullopt;
-    for (peer_location const& each : all) {
-      if (each.at == one.at) return std::nullopt;
-    }
-    all.push_back(one);
-    return std::nullopt;
-  });
+inline std::vector<adapters::peer_location> probe_targets(std::string_view lists) {
+  std::vector<adapters::peer_location> all;
+  (void)adapters::detail::read_entries(
+      lists, [&](std::string_view entry) -> std::optional<std::string> {
+        adapters::peer_location one;
+        if (adapters::detail::read_peer(entry, one) || one.at.port == 0) return std::nullopt;
+        for (adapters::peer_location const& each : all) {
+          if (each.at == one.at) return std::nullopt;
+        }
+        all.push_back(one);
+        return std::nullopt;
+      });
   return all;
 }
 
@@ -81,8 +82,8 @@ class node_probe final : private link_protocol {
 
   /// Begins to dial. `protocol` is the cluster's `peer_identity::agrees_by`, or empty for a sharded
   /// service, whose nodes show only that they run.
-  node_probe(alarm_queue& host, peer_options const& options, std::string cluster,
-             std::string protocol, std::vector<peer_location> targets, handler on_result)
+  node_probe(alarm_queue& host, adapters::peer_options const& options, std::string cluster,
+             std::string protocol, std::vector<adapters::peer_location> targets, handler on_result)
       : cluster_(std::move(cluster)),
         protocol_(std::move(protocol)),
         targets_(std::move(targets)),
@@ -98,16 +99,16 @@ class node_probe final : private link_protocol {
   void stop() { links_.stop(); }
 
  private:
-  static peer_options without_listener(peer_options options) {
+  static adapters::peer_options without_listener(adapters::peer_options options) {
     options.max_half_open = 0;
     return options;
   }
   static std::size_t place_of(node_id key) { return static_cast<std::size_t>(key.value - 1); }
 
-  void report(node_id key, peer_refusal const& why,
+  void report(node_id key, adapters::peer_refusal const& why,
               probe_result::state otherwise = probe_result::state::absent) {
     probe_result result{targets_[place_of(key)], otherwise};
-    using enum hello_refusal;
+    using enum adapters::hello_refusal;
     if (why.why == own_id) {
       result.found = probe_result::state::joining;
     } else if (why.why == other_members || why.why == other_founders) {
@@ -122,10 +123,10 @@ class node_probe final : private link_protocol {
 
   bool wants_link(node_id key) const override { return !is_done_[place_of(key)]; }
   void on_dialed(peer_link& link) override {
-    peer_hello hello;
+    adapters::peer_hello hello;
     hello.from.cluster = cluster_;
     hello.from.agrees_by = protocol_;
-    hello.from.founders = probe_founders;
+    hello.from.founders = adapters::detail::probe_founders;
     // A joining node accepts any initial members, but not its own ID.
     hello.to = hello.from.node = targets_[place_of(*link.dialled)].node;
     link.send(2, frame_kind::hello, {}, hello);
@@ -133,7 +134,7 @@ class node_probe final : private link_protocol {
   std::optional<error> on_frame(peer_link& link, frame_kind kind,
                                 std::span<std::byte const> body) override {
     if (kind != frame_kind::refusal) return error{errc::bad_input, "frame: unexpected kind", 0};
-    auto const why = decode<peer_refusal>(body);
+    auto const why = decode<adapters::peer_refusal>(body);
     if (!why) return why.error();
     node_id const key = *link.dialled;
     links_.close(link);
@@ -150,12 +151,12 @@ class node_probe final : private link_protocol {
 
   std::string cluster_;
   std::string protocol_;
-  std::vector<peer_location> targets_;
+  std::vector<adapters::peer_location> targets_;
   std::vector<bool> is_done_;
   handler on_result_;
   peer_links links_;
 };
 
-}  // namespace synod::inline SYNOD_ABI::adapters::detail
+}  // namespace synod::inline SYNOD_ABI::runtime
 
 #include "synod/base/detail/restore_macros.inc"

@@ -21,7 +21,7 @@
 #include "synod/wire/peer_address.hpp"
 #include "synod/wire/peer_handler.hpp"
 
-namespace synod::inline SYNOD_ABI::adapters {
+namespace synod::inline SYNOD_ABI::runtime {
 
 enum class report_level : std::uint8_t { info, warning };
 
@@ -33,9 +33,9 @@ class node_reports {
  public:
   explicit node_reports(reporter to) : to_(std::move(to)) {}
 
-  void info(std::string const& what) const { to_(report_level::info, detail::single_line(what)); }
+  void info(std::string const& what) const { to_(report_level::info, runtime::single_line(what)); }
   void warn(std::string const& what) const {
-    to_(report_level::warning, detail::single_line(what));
+    to_(report_level::warning, runtime::single_line(what));
   }
 
   // --- connections, as a `peer_listener` is told of them ---
@@ -44,8 +44,8 @@ class node_reports {
     at_rest_.erase(peer);
     info("connected with " + name(peer) + " (boot count " + std::to_string(in.value) + ")");
   }
-  void disconnected(node_id peer, parting how, std::string_view why) {
-    if (how == parting::goodbye) {
+  void disconnected(node_id peer, adapters::parting how, std::string_view why) {
+    if (how == adapters::parting::goodbye) {
       at_rest_.insert(peer);
       info(name(peer) + " is shutting down");
     } else {
@@ -54,10 +54,10 @@ class node_reports {
   }
   void unreachable(node_id peer, std::string_view why) const {
     to_(at_rest_.contains(peer) ? report_level::info : report_level::warning,
-        name(peer) + " cannot be reached: " + detail::single_line(why) + "; retrying");
+        name(peer) + " cannot be reached: " + runtime::single_line(why) + "; retrying");
   }
   /// `own`: this node, and where it listens.
-  void unmet(std::span<node_id const> peers, peer_location const& own) const {
+  void unmet(std::span<node_id const> peers, adapters::peer_location const& own) const {
     std::string which;
     for (node_id const peer : peers) {
       which += (which.empty() ? "" : ", ") + std::to_string(peer.value);
@@ -120,6 +120,6 @@ class node_reports {
   std::uint64_t abandoned_ = 0;
 };
 
-}  // namespace synod::inline SYNOD_ABI::adapters
+}  // namespace synod::inline SYNOD_ABI::runtime
 
 #include "synod/base/detail/restore_macros.inc"

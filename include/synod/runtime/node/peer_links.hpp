@@ -20,7 +20,7 @@
 #include "synod/runtime/wire/redial_pause.hpp"
 #include "synod/wire/peer_hello.hpp"
 
-namespace synod::inline SYNOD_ABI::adapters::detail {
+namespace synod::inline SYNOD_ABI::runtime {
 
 /// No `peer_links` function calls these before it returns, except `fail`.
 class link_protocol {
@@ -51,7 +51,7 @@ class link_protocol {
 class peer_links final : private link_events {
  public:
   /// The references outlive this object.
-  peer_links(alarm_queue& host, peer_options const& options, link_protocol& protocol)
+  peer_links(alarm_queue& host, adapters::peer_options const& options, link_protocol& protocol)
       : host_(host),
         options_(options),
         protocol_(protocol),
@@ -61,7 +61,7 @@ class peer_links final : private link_events {
   ~peer_links() { stop(); }
 
   peer_network& network() const noexcept { return *network_; }
-  peer_options const& options() const noexcept { return options_; }
+  adapters::peer_options const& options() const noexcept { return options_; }
   bool is_stopped() const noexcept { return is_stopped_; }
 
   /// Closes all links, after sending what is queued if that needs no waiting. No event follows.
@@ -85,15 +85,16 @@ class peer_links final : private link_events {
 
   bool contains(node_id node) const { return peers_.contains(node); }
   /// Adds the peer if it is new, and ends any dial. `other` is tried in turn with `at`.
-  void set_address(node_id node, peer_address const& at, std::optional<peer_address> other = {}) {
+  void set_address(node_id node, adapters::peer_address const& at,
+                   std::optional<adapters::peer_address> other = {}) {
     peer& known = peer_of(node);
     stop_dialing(node);
     known.address = at;
     known.other_address = std::move(other);
   }
-  peer_address const& address_of(node_id node) const { return peers_.at(node).address; }
+  adapters::peer_address const& address_of(node_id node) const { return peers_.at(node).address; }
   bool has_other_address(node_id node) const { return peers_.at(node).other_address.has_value(); }
-  bool has_address(node_id node, peer_address const& at) const {
+  bool has_address(node_id node, adapters::peer_address const& at) const {
     return address_of(node) == at || peers_.at(node).other_address == at;
   }
   /// Returns its link, if any, which is pending again: reject or close it.
@@ -180,7 +181,7 @@ class peer_links final : private link_events {
     ++connected_;
   }
   /// The pending link ends once the other side has read the reason.
-  static void reject(peer_link& link, peer_refusal const& why) {
+  static void reject(peer_link& link, adapters::peer_refusal const& why) {
     link.release_lanes();
     link.send(2, frame_kind::refusal, {}, why);
     link.end_gently();
@@ -209,8 +210,8 @@ class peer_links final : private link_events {
             if (all.protocol_.wants_link(node)) all.dial(node);
           }) {}
 
-    peer_address address;
-    std::optional<peer_address> other_address;
+    adapters::peer_address address;
+    std::optional<adapters::peer_address> other_address;
     redial_pause pause;
     instant not_before;
     alarm_queue::alarm redial;
@@ -275,8 +276,8 @@ class peer_links final : private link_events {
       protocol_.on_late(link);
       if (link.stage == link_stage::refused) return;
     }
-    fail(link,
-         to_text(refused_for(hello_refusal::no_hello, 0, options_.hello_timeout.ns / 1'000'000)));
+    fail(link, to_text(adapters::refused_for(adapters::hello_refusal::no_hello, 0,
+                                             options_.hello_timeout.ns / 1'000'000)));
   }
   void on_end(peer_link& link, link_stage before, std::string const& reason) override {
     auto const kept = link.shared();
@@ -290,7 +291,7 @@ class peer_links final : private link_events {
   }
 
   alarm_queue& host_;
-  peer_options options_;
+  adapters::peer_options options_;
   link_protocol& protocol_;
   std::shared_ptr<peer_network> network_;
   std::map<node_id, peer> peers_;
@@ -299,6 +300,6 @@ class peer_links final : private link_events {
   bool is_stopped_ = false;
 };
 
-}  // namespace synod::inline SYNOD_ABI::adapters::detail
+}  // namespace synod::inline SYNOD_ABI::runtime
 
 #include "synod/base/detail/restore_macros.inc"

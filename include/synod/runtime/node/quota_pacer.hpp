@@ -13,7 +13,7 @@
 #include "synod/base/time.hpp"
 #include "synod/runtime/node/space_rules.hpp"
 
-namespace synod::inline SYNOD_ABI::adapters::detail {
+namespace synod::inline SYNOD_ABI::runtime {
 
 /// Between two measurements, only so many bytes of commands pass as could fill the room. Further
 /// ones are deferred and not rejected, since they may be overwrites.
@@ -55,6 +55,6 @@ class quota_pacer {
   bool has_credit_ = true;
 };
 
-}  // namespace synod::inline SYNOD_ABI::adapters::detail
+}  // namespace synod::inline SYNOD_ABI::runtime
 
 #include "synod/base/detail/restore_macros.inc"

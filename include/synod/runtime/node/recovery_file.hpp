@@ -18,7 +18,7 @@
 #include "synod/machine/detail/append.hpp"
 #include "synod/reflect/decode.hpp"
 
-namespace synod::inline SYNOD_ABI::detail {
+namespace synod::inline SYNOD_ABI::runtime {
 
 inline constexpr std::uint32_t sharded_recovery_format = 1;
 inline constexpr std::uint32_t plain_recovery_format = 2;
@@ -78,6 +78,6 @@ result<Record> from_recovery_file(std::span<std::byte const> bytes) {
   return record;
 }
 
-}  // namespace synod::inline SYNOD_ABI::detail
+}  // namespace synod::inline SYNOD_ABI::runtime
 
 #include "synod/base/detail/restore_macros.inc"

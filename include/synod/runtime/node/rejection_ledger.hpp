@@ -13,7 +13,7 @@
 #include "synod/runtime/node/divergence_guard.hpp"
 #include "synod/service/detail/rejected_commands.hpp"
 
-namespace synod::inline SYNOD_ABI::adapters::detail {
+namespace synod::inline SYNOD_ABI::runtime {
 
 /// A change is durable when it returns true. After false the node's log has failed, and nothing has
 /// changed here.
@@ -105,6 +105,6 @@ class rejection_ledger {
   std::vector<request> requests_;
 };
 
-}  // namespace synod::inline SYNOD_ABI::adapters::detail
+}  // namespace synod::inline SYNOD_ABI::runtime
 
 #include "synod/base/detail/restore_macros.inc"

@@ -20,7 +20,7 @@
 #include "synod/reflect/decode.hpp"
 #include "synod/service/detail/rejected_commands.hpp"
 
-namespace synod::inline SYNOD_ABI::adapters::detail {
+namespace synod::inline SYNOD_ABI::runtime {
 
 enum class command_fate : std::uint8_t {
   open,      ///< no request, or no attempt since: an earlier process may have executed it
@@ -136,6 +136,6 @@ inline std::string waiting_text(synod::detail::command_id const& id,
          "(docs/poison-commands.md)";
 }
 
-}  // namespace synod::inline SYNOD_ABI::adapters::detail
+}  // namespace synod::inline SYNOD_ABI::runtime
 
 #include "synod/base/detail/restore_macros.inc"

@@ -26,7 +26,7 @@
 #include "synod/runtime/node/rejection_ledger.hpp"
 #include "synod/runtime/node/rejection_tally.hpp"
 
-namespace synod::inline SYNOD_ABI::adapters::detail {
+namespace synod::inline SYNOD_ABI::runtime {
 
 /// Of one replica. `group` is its `hosted_group`.
 class rejection_vote {
@@ -230,6 +230,6 @@ class rejection_vote {
   std::string reported_text_;
 };
 
-}  // namespace synod::inline SYNOD_ABI::adapters::detail
+}  // namespace synod::inline SYNOD_ABI::runtime
 
 #include "synod/base/detail/restore_macros.inc"

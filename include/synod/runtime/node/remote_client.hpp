@@ -26,7 +26,7 @@
 #include "synod/runtime/node/report_once.hpp"
 #include "synod/service/outstanding_call.hpp"
 
-namespace synod::inline SYNOD_ABI::adapters::detail {
+namespace synod::inline SYNOD_ABI::runtime {
 
 /// A server is named by a local key, from 1 on, and not by its node's ID.
 class remote_client : private link_protocol {
@@ -46,7 +46,7 @@ class remote_client : private link_protocol {
   };
 
   /// `lost` begins the event that names a server without a connection.
-  remote_client(alarm_queue& host, peer_options const& options, char const* lost,
+  remote_client(alarm_queue& host, adapters::peer_options const& options, char const* lost,
                 std::function<void(std::string_view)> events, synod::detail::program_types types)
       : host_(host),
         events_(std::move(events)),
@@ -63,11 +63,11 @@ class remote_client : private link_protocol {
   /// Any frame but a refusal. Call `connected` at the end of the handshake.
   virtual std::optional<error> on_server_frame(node_id server, peer_link&, frame_kind,
                                                std::span<std::byte const>) = 0;
-  virtual rejection explain(peer_refusal const&) const = 0;
+  virtual rejection explain(adapters::peer_refusal const&) const = 0;
   /// After each failed dial, handshake or connection. `status` is that of any server's rejection.
   virtual void on_lost(node_id server, std::optional<call_status> status) = 0;
 
-  node_id server_at(peer_address const& at) {
+  node_id server_at(adapters::peer_address const& at) {
     auto const [found, is_new] = keys_.try_emplace(to_text(at), node_id{keys_.size() + 1});
     if (is_new) links_.set_address(found->second, at);
     return found->second;
@@ -107,7 +107,7 @@ class remote_client : private link_protocol {
 
   alarm_queue& host_;
   std::function<void(std::string_view)> events_;
-  synod::detail::call_catalog catalog_;  ///< its hash is the `process` in the hello
+  runtime::call_catalog catalog_;  ///< its hash is the `process` in the hello
   peer_links links_;
   /// Called if the chosen cluster turns out to be sharded.
   std::function<void()> on_sharded_;
@@ -153,7 +153,7 @@ class remote_client : private link_protocol {
   }
   std::optional<error> on_refusal(node_id server, peer_link& link,
                                   std::span<std::byte const> body) {
-    auto const why = decode<peer_refusal>(body);
+    auto const why = decode<adapters::peer_refusal>(body);
     if (!why) return why.error();
     rejection const found = explain(*why);
     if (found.is_sharded && !identify(server, link, cluster_choice::of_sharded_node()))
@@ -265,6 +265,6 @@ class remote_client : private link_protocol {
   std::shared_ptr<std::atomic<bool>> cut_off_ = std::make_shared<std::atomic<bool>>(false);
 };
 
-}  // namespace synod::inline SYNOD_ABI::adapters::detail
+}  // namespace synod::inline SYNOD_ABI::runtime
 
 #include "synod/base/detail/restore_macros.inc"

@@ -11,7 +11,7 @@
 #include "synod/base/time.hpp"
 #include "synod/hash/xxh3.hpp"
 
-namespace synod::inline SYNOD_ABI::adapters {
+namespace synod::inline SYNOD_ABI::runtime {
 
 /// Remembers the last 64 reports, by who and what: the same one is told again after a minute at the
 /// earliest, and at most 64 a minute in all.
@@ -41,4 +41,4 @@ class report_once {
   std::array<report, 64> last_;
 };
 
-}  // namespace synod::inline SYNOD_ABI::adapters
+}  // namespace synod::inline SYNOD_ABI::runtime

@@ -19,7 +19,7 @@
 #include "synod/runtime/node/node_driver.hpp"
 #include "synod/service/load_metrics.hpp"
 
-namespace synod::inline SYNOD_ABI::adapters::detail {
+namespace synod::inline SYNOD_ABI::runtime {
 
 /// Whether this outcome covers all remaining entries of a proposal.
 constexpr bool ends_request(outcome what) noexcept {
@@ -109,6 +109,6 @@ class request_table {
   std::set<query_key> queries_;
 };
 
-}  // namespace synod::inline SYNOD_ABI::adapters::detail
+}  // namespace synod::inline SYNOD_ABI::runtime
 
 #include "synod/base/detail/restore_macros.inc"

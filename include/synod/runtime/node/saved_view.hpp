@@ -13,7 +13,7 @@
 #include "synod/reflect/chunk_writer.hpp"
 #include "synod/reflect/decode.hpp"
 
-namespace synod::inline SYNOD_ABI::adapters::detail {
+namespace synod::inline SYNOD_ABI::runtime {
 
 template <class State>
 concept writes_chunks =
@@ -46,6 +46,6 @@ struct saved_view {
   }
 };
 
-}  // namespace synod::inline SYNOD_ABI::adapters::detail
+}  // namespace synod::inline SYNOD_ABI::runtime
 
 #include "synod/base/detail/restore_macros.inc"

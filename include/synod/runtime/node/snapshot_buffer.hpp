@@ -21,13 +21,13 @@
 #include "synod/reflect/decode.hpp"
 #include "synod/replica/snapshots.hpp"
 
-namespace synod::inline SYNOD_ABI::adapters::detail {
+namespace synod::inline SYNOD_ABI::runtime {
 
 /// A large snapshot has a mapping of its own. Pages that were decoded become inaccessible, so a
 /// decoder that looked back would crash and not misread.
 class snapshot_buffer : private synod::detail::shrinking_input {
  public:
-  explicit snapshot_buffer(std::uint64_t bytes) : shrinking_input{&release_pages} {
+  explicit snapshot_buffer(std::uint64_t bytes) : detail::shrinking_input{&release_pages} {
     auto const size = static_cast<std::size_t>(bytes);
     if (std::byte* const pages = size > granule ? map(size) : nullptr) {
       all_ = {pages, size};
@@ -60,7 +60,7 @@ class snapshot_buffer : private synod::detail::shrinking_input {
   template <class Machine>
   result<Machine> decode(Machine const& like) {
     struct scope {
-      shrinking_input* outer;
+      detail::shrinking_input* outer;
       ~scope() { synod::detail::current_input = outer; }
     } const restored{synod::detail::current_input};
     if constexpr (requires { typename Machine::history_access; }) {
@@ -90,7 +90,7 @@ class snapshot_buffer : private synod::detail::shrinking_input {
   bool is_mapped() const noexcept { return heap_.size() != all_.size(); }
 
   /// Piece by piece: while the system takes memory back, no other thread gets any from it.
-  static std::byte const* release_pages(shrinking_input& input, std::byte const* first,
+  static std::byte const* release_pages(detail::shrinking_input& input, std::byte const* first,
                                         std::byte const* end) {
     auto& self = static_cast<snapshot_buffer&>(input);
     std::byte* const base = self.all_.data();
@@ -126,6 +126,6 @@ class snapshot_buffer : private synod::detail::shrinking_input {
   std::size_t released_ = 0;
 };
 
-}  // namespace synod::inline SYNOD_ABI::adapters::detail
+}  // namespace synod::inline SYNOD_ABI::runtime
 
 #include "synod/base/detail/restore_macros.inc"

@@ -17,7 +17,7 @@
 #include "synod/raft/message.hpp"
 #include "synod/runtime/wire/link_lanes.hpp"
 
-namespace synod::inline SYNOD_ABI::adapters::detail {
+namespace synod::inline SYNOD_ABI::runtime {
 
 class snapshot_streams {
  public:
@@ -67,6 +67,6 @@ class snapshot_streams {
   std::map<node_id, stream> streams_;
 };
 
-}  // namespace synod::inline SYNOD_ABI::adapters::detail
+}  // namespace synod::inline SYNOD_ABI::runtime
 
 #include "synod/base/detail/restore_macros.inc"

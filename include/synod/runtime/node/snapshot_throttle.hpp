@@ -12,7 +12,7 @@
 #include "synod/base/time.hpp"
 #include "synod/consensus/log.hpp"
 
-namespace synod::inline SYNOD_ABI::detail {
+namespace synod::inline SYNOD_ABI::runtime {
 
 class snapshot_throttle {
  public:
@@ -65,6 +65,6 @@ class snapshot_throttle {
   instant stalls_at_;
 };
 
-}  // namespace synod::inline SYNOD_ABI::detail
+}  // namespace synod::inline SYNOD_ABI::runtime
 
 #include "synod/base/detail/restore_macros.inc"

@@ -17,7 +17,7 @@
 #include "synod/replica/frozen_snapshot.hpp"
 #include "synod/runtime/node/saved_view.hpp"
 
-namespace synod::inline SYNOD_ABI::adapters::detail {
+namespace synod::inline SYNOD_ABI::runtime {
 
 /// A driver provides one for each replica that needs it.
 class snapshot_worker {
@@ -75,6 +75,6 @@ void with_frozen_view([[maybe_unused]] Machine const& machine, [[maybe_unused]] 
   }
 }
 
-}  // namespace synod::inline SYNOD_ABI::adapters::detail
+}  // namespace synod::inline SYNOD_ABI::runtime
 
 #include "synod/base/detail/restore_macros.inc"

@@ -16,7 +16,7 @@
 #include "synod/runtime/node/report_once.hpp"
 #include "synod/service/metrics.hpp"
 
-namespace synod::inline SYNOD_ABI::adapters::detail {
+namespace synod::inline SYNOD_ABI::runtime {
 
 /// What a node tells its peers. They admit commands by the lowest values.
 struct space_report {
@@ -160,6 +160,6 @@ class space_warnings {
   call_status reported_ = call_status::done;
 };
 
-}  // namespace synod::inline SYNOD_ABI::adapters::detail
+}  // namespace synod::inline SYNOD_ABI::runtime
 
 #include "synod/base/detail/restore_macros.inc"

@@ -29,7 +29,7 @@
 #include "synod/runtime/node/state_check_formats.hpp"
 #include "synod/runtime/node/state_hasher.hpp"
 
-namespace synod::inline SYNOD_ABI::adapters::detail {
+namespace synod::inline SYNOD_ABI::runtime {
 
 /// Whether a replica needs a check. `State` is the machine inside `sessions`. The sessions are not
 /// hashed: their stored responses legitimately differ during an upgrade.
@@ -342,6 +342,6 @@ class state_check {
   instant budget_at_;  // the earliest that this node's budget allows
 };
 
-}  // namespace synod::inline SYNOD_ABI::adapters::detail
+}  // namespace synod::inline SYNOD_ABI::runtime
 
 #include "synod/base/detail/restore_macros.inc"

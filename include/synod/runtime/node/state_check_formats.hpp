@@ -21,7 +21,7 @@
 #include "synod/reflect/decode.hpp"
 #include "synod/runtime/node/state_digest.hpp"
 
-namespace synod::inline SYNOD_ABI::adapters::detail {
+namespace synod::inline SYNOD_ABI::runtime {
 
 /// The first byte of a marker entry. It is no `session_verb`, so the entry changes nothing.
 inline constexpr std::byte marker_verb{0x80};
@@ -93,6 +93,6 @@ inline std::optional<divergence> parse_divergence(std::string_view text) {
   return divergence_text(found) == text ? std::optional{found} : std::nullopt;
 }
 
-}  // namespace synod::inline SYNOD_ABI::adapters::detail
+}  // namespace synod::inline SYNOD_ABI::runtime
 
 #include "synod/base/detail/restore_macros.inc"

@@ -8,7 +8,7 @@
 
 #include "synod/base/abi.hpp"
 
-namespace synod::inline SYNOD_ABI::adapters::detail {
+namespace synod::inline SYNOD_ABI::runtime {
 
 /// The hashes of one state. Their definitions (state_hasher.hpp) are part of the protocol.
 struct state_digest {
@@ -30,6 +30,6 @@ inline comparison compare_states(state_digest const& a, state_digest const& b) n
   return a.format == b.format ? comparison::different : comparison::incomparable;
 }
 
-}  // namespace synod::inline SYNOD_ABI::adapters::detail
+}  // namespace synod::inline SYNOD_ABI::runtime
 
 #include "synod/base/detail/restore_macros.inc"

@@ -24,7 +24,7 @@ namespace synod::inline SYNOD_ABI::machine {
 class kv;
 }  // namespace synod::inline SYNOD_ABI::machine
 
-namespace synod::inline SYNOD_ABI::adapters::detail {
+namespace synod::inline SYNOD_ABI::runtime {
 
 template <class State>
 inline constexpr bool has_canonical_bytes = std::same_as<State, machine::kv>;
@@ -110,6 +110,6 @@ class state_hasher {
   std::optional<hashed_state> result_;
 };
 
-}  // namespace synod::inline SYNOD_ABI::adapters::detail
+}  // namespace synod::inline SYNOD_ABI::runtime
 
 #include "synod/base/detail/restore_macros.inc"

@@ -13,7 +13,7 @@
 #include "synod/quorum/membership.hpp"
 #include "synod/runtime/node/state_digest.hpp"
 
-namespace synod::inline SYNOD_ABI::adapters::detail {
+namespace synod::inline SYNOD_ABI::runtime {
 
 enum class state_verdict : std::uint8_t {
   open,      ///< too few digests, and no voter's differs
@@ -64,6 +64,6 @@ inline state_verdict tally_states(synod::detail::wide_membership const& group,
   return verdict;
 }
 
-}  // namespace synod::inline SYNOD_ABI::adapters::detail
+}  // namespace synod::inline SYNOD_ABI::runtime
 
 #include "synod/base/detail/restore_macros.inc"

@@ -18,7 +18,7 @@
 #include "synod/service/detail/metrics_writer.hpp"
 #include "synod/service/detail/status_report.hpp"
 
-namespace synod::inline SYNOD_ABI::adapters::detail {
+namespace synod::inline SYNOD_ABI::runtime {
 
 using synod::detail::metrics_writer;
 using synod::detail::status_report;
@@ -117,6 +117,6 @@ inline std::string page_of(status_report const& report, std::string_view cluster
   return out;
 }
 
-}  // namespace synod::inline SYNOD_ABI::adapters::detail
+}  // namespace synod::inline SYNOD_ABI::runtime
 
 #include "synod/base/detail/restore_macros.inc"

@@ -23,7 +23,7 @@
 #include "synod/service/metrics.hpp"
 #include "synod/store/detail/backup_format.hpp"
 
-namespace synod::inline SYNOD_ABI::adapters::detail {
+namespace synod::inline SYNOD_ABI::runtime {
 
 /// Whether the log begins with entries that a restore would replay from its own initial state, and
 /// that a snapshot is about to replace. A database has no initial state.
@@ -33,7 +33,7 @@ bool is_replay_unrecorded([[maybe_unused]] Sessions const& state,
   if constexpr (saveable<Sessions>) {
     log_index const last = Sessions::history_access::last_unrepeatable(state);
     return SYNOD_MUTANT(backup_outruns_the_snapshot, log.base().index < last, false) &&
-           synod::detail::disk_of(state) == nullptr;
+           runtime::disk_of(state) == nullptr;
   }
   return false;
 }
@@ -97,7 +97,8 @@ class backup_source {
                 std::string const& program, std::uint64_t era_bound = 0)
       : log_(log),
         trailer_(synod::detail::backup_trailer(
-            log, SYNOD_MUTANT(backups_have_no_addresses, text_of_peers(nodes), std::string{}))) {
+            log, SYNOD_MUTANT(backups_have_no_addresses, adapters::text_of_peers(nodes),
+                              std::string{}))) {
     if (auto const snapshot = log.snapshot()) {
       header_.base = snapshot->at;
       header_.snapshot_bytes = snapshot->bytes;
@@ -166,6 +167,6 @@ class backup_source {
   ballot term_;  // of that entry
 };
 
-}  // namespace synod::inline SYNOD_ABI::adapters::detail
+}  // namespace synod::inline SYNOD_ABI::runtime
 
 #include "synod/base/detail/restore_macros.inc"

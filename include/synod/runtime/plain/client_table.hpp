@@ -47,11 +47,12 @@
 #include "synod/runtime/wire/frame_lanes.hpp"
 #include "synod/wire/peer_hello.hpp"
 
-namespace synod::inline SYNOD_ABI::adapters::detail {
+namespace synod::inline SYNOD_ABI::runtime {
 
 /// The limits of a connection between a client and a plain service, on both sides.
-inline peer_options client_limits(encryption* tls = nullptr, std::uint64_t seed = 0) noexcept {
-  peer_options limits;
+inline adapters::peer_options client_limits(adapters::encryption* tls = nullptr,
+                                            std::uint64_t seed = 0) noexcept {
+  adapters::peer_options limits;
   limits.seed = seed;
   limits.max_frame_bytes = std::size_t{2} << 20;
   limits.max_queue_bytes = std::size_t{64} << 20;
@@ -70,8 +71,8 @@ constexpr bool is_client_ticket(ticket id) noexcept { return (id.value & client_
 
 /// A node at its limit sends `stops`, which clients of every version can read, with the reason in
 /// `found`.
-inline bool is_client_limit(peer_refusal const& refusal) noexcept {
-  return refusal.why == hello_refusal::stops && !refusal.found.empty();
+inline bool is_client_limit(adapters::peer_refusal const& refusal) noexcept {
+  return refusal.why == adapters::hello_refusal::stops && !refusal.found.empty();
 }
 
 /// A node that holds queries until they are cancelled; see the same functions of `replica`.
@@ -87,7 +88,7 @@ class query_holder : public access_rules {
   virtual cluster_identity identity() const { return {}; }
   virtual void cancel_query(ticket id) noexcept = 0;
   virtual void read_barrier(ticket id) noexcept = 0;
-  virtual synod::detail::call_catalog const* catalog() const noexcept { return nullptr; }
+  virtual runtime::call_catalog const* catalog() const noexcept { return nullptr; }
   bool takes_stamps() const override { return catalog() != nullptr && !catalog()->empty(); }
   /// Of a proposal with several entries.
   virtual std::size_t max_proposal_bytes() const noexcept { return SIZE_MAX; }
@@ -105,9 +106,9 @@ class query_holder : public access_rules {
 template <class Node>
 class client_table final : private client_codec {
  public:
-  client_table(alarm_queue& host, peer_options const& options, Node& node, std::string cluster,
-               client_calls known, std::size_t max_clients, client_port::warning_sink warn,
-               query_holder* holder = nullptr)
+  client_table(alarm_queue& host, adapters::peer_options const& options, Node& node,
+               std::string cluster, client_calls known, std::size_t max_clients,
+               client_port::warning_sink warn, query_holder* holder = nullptr)
       : node_(node),
         holder_(holder),
         cluster_(std::move(cluster)),
@@ -135,46 +136,50 @@ class client_table final : private client_codec {
   }
   void stop() {
     port_.links().for_each([](node_id, peer_link& link) {
-      link.close_with(frame_kind::refusal, peer_refusal{hello_refusal::stops, {}, {}});
+      link.close_with(frame_kind::refusal,
+                      adapters::peer_refusal{adapters::hello_refusal::stops, {}, {}});
     });
     port_.links().stop();
     requests_.clear();
   }
 
  private:
-  using verdict = std::optional<peer_refusal>;
+  using verdict = std::optional<adapters::peer_refusal>;
 
   cluster_identity identity() const override {
     return holder_ != nullptr ? holder_->identity() : cluster_identity{};
   }
   result<verdict> check_hello(peer_link& link, std::span<std::byte const> body) override {
-    auto const hello = read_hello(body);
+    auto const hello = adapters::read_hello(body);
     if (!hello) return hello.error();
     link.hello = *hello;
-    if (!is_understood(*hello)) return verdict{another_protocol(*hello)};
+    if (!adapters::is_understood(*hello)) return verdict{adapters::another_protocol(*hello)};
     if (hello->from.cluster != cluster_)
-      return verdict{refused_for(hello_refusal::another_cluster, hello->from.cluster, cluster_)};
+      return verdict{adapters::refused_for(adapters::hello_refusal::another_cluster,
+                                           hello->from.cluster, cluster_)};
     if (hello->from.node != node_id{} || hello->to != node_id{})
-      return verdict{refused_for(hello_refusal::not_addressed, hello->to.value, 0)};
+      return verdict{
+          adapters::refused_for(adapters::hello_refusal::not_addressed, hello->to.value, 0)};
     if (auto const behind = body.subspan(encoded_size(*hello)); !behind.empty()) {
       auto const theirs = decode_prefix<client_calls>(behind);
       if (!theirs) return theirs.error();
       if (auto const call = first_difference(theirs->first, known_)) {
-        peer_refusal const why = refused_for(hello_refusal::another_machine, *call, 0);
+        adapters::peer_refusal const why =
+            adapters::refused_for(adapters::hello_refusal::another_machine, *call, 0);
         if (!sends_schemas(*hello)) return verdict{why};
         port_.report(link, to_text(why));  // the client will find the member, and leave
       }
     }
     return verdict{};
   }
-  synod::detail::call_catalog const* catalog() const {
+  runtime::call_catalog const* catalog() const {
     return holder_ != nullptr ? holder_->catalog() : nullptr;
   }
-  bool sends_schemas(peer_hello const& to) const {
+  bool sends_schemas(adapters::peer_hello const& to) const {
     return catalog() != nullptr && catalog()->differs_from(to.from.process);
   }
-  peer_refusal refusal_at_limit(std::string const& why) const override {
-    return {hello_refusal::stops, why, {}};
+  adapters::peer_refusal refusal_at_limit(std::string const& why) const override {
+    return {adapters::hello_refusal::stops, why, {}};
   }
   void welcome(peer_link& link) override {
     if (catalog() != nullptr) {
@@ -189,7 +194,7 @@ class client_table final : private client_codec {
   std::optional<error> on_request(client_id from, peer_link& link, frame_kind kind,
                                   std::span<std::byte const> body) override {
     if (kind != frame_kind::forwarded) return error{errc::bad_input, "frame: unexpected kind", 0};
-    auto const in = read_forwarded(body);
+    auto const in = adapters::read_forwarded(body);
     if (!in) return in.error();
     ticket const id{++tickets_ | client_ticket_bit};
     // A client has one flow, whatever number it gives.
@@ -275,6 +280,6 @@ class client_table final : private client_codec {
   client_port port_;
 };
 
-}  // namespace synod::inline SYNOD_ABI::adapters::detail
+}  // namespace synod::inline SYNOD_ABI::runtime
 
 #include "synod/base/detail/restore_macros.inc"

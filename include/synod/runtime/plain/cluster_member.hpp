@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: BSL-1.0
 // One member of a group: a replica with its log and its peers. It does no I/O of its own.
+// long because it is one class.
 #pragma once
 
 #include "synod/base/detail/suspend_macros.inc"
@@ -38,7 +39,7 @@
 #include "synod/service/raft_on_any_log.hpp"
 #include "synod/text.hpp"
 
-namespace synod::inline SYNOD_ABI::adapters::detail {
+namespace synod::inline SYNOD_ABI::runtime {
 
 /// `Owner` receives the outcomes of requests (`on_answer`), and `happened()` after a message, a
 /// timer or a completed write. After `happened` and after its own requests, it runs a turn:
@@ -72,7 +73,7 @@ class cluster_member {
   /// Takes a log over, and founds it where it is empty: true, it was. Errors: those of the log,
   /// which `last_error` tells in full.
   result<bool> open(any_log log) {
-    log_ = synod::detail::wide_log{std::move(log)};
+    log_ = runtime::wide_log{std::move(log)};
     if (options_.bootstrap == bootstrap_policy::never && !options_.joins &&
         members_in(log_).empty()) {
       return error{errc::bad_option,
@@ -128,7 +129,7 @@ class cluster_member {
   }
   /// Listens at its own address among the nodes. Returns the error, if any.
   [[nodiscard]] std::optional<std::string> listen() {
-    peer_identity who;
+    adapters::peer_identity who;
     who.cluster = options_.cluster;
     who.node = options_.self;
     who.life = log_.current_life();
@@ -136,19 +137,20 @@ class cluster_member {
     who.process = host_.driver().random_bits();
     who.about = options_.about;
     who.agrees_by = name_of_protocol<Core>();
-    who.founders = log_.note(founders_note).value_or(std::string(any_founders));
-    peer_options chosen;
+    who.founders = log_.note(founders_note).value_or(std::string(adapters::any_founders));
+    adapters::peer_options chosen;
     chosen.seed = host_.driver().random_bits();
     chosen.encryption = options_.tls.get();
     chosen.snapshot_bytes_per_second = options_.snapshot_bytes_per_second;
-    SYNOD_EXPECTS(who.cluster.size() <= max_peer_text && who.about.size() <= max_peer_text &&
-                      who.founders.size() <= max_peer_text,
+    SYNOD_EXPECTS(who.cluster.size() <= adapters::max_peer_text &&
+                      who.about.size() <= adapters::max_peer_text &&
+                      who.founders.size() <= adapters::max_peer_text,
                   "replica_host: a text of more than 64 characters");
     table_ = std::make_unique<transport>(host_, who, chosen, options_.nodes, peers_, version_);
     transport_ = table_.get();
     guard_.emplace(
         options_, opened_history_, *replica_, *table_, log_, members_,
-        [this](peer_refusal const& why) { owner_.on_final_refusal(why); },
+        [this](adapters::peer_refusal const& why) { owner_.on_final_refusal(why); },
         [this] { replica_->synod_campaign(now()), owner_.happened(); });
     if (auto const failed = transport_->listen(listen_address())) return failed->what();
     if (!guard_->takes_part()) reports_.info(guard_->unready());
@@ -161,7 +163,9 @@ class cluster_member {
     transport_->begin();
     return std::nullopt;
   }
-  peer_address listen_address() const { return options_.peer_listen.value_or(own_location().at); }
+  adapters::peer_address listen_address() const {
+    return options_.peer_listen.value_or(own_location().at);
+  }
   /// Answers what waits, and closes the connections.
   void end() noexcept {
     alarm_.cancel();
@@ -332,7 +336,7 @@ class cluster_member {
     return transport_ ? transport_->about(node) : std::string{};
   }
   /// Who the service is to have, and where: as the log says, or else as it was told.
-  std::vector<peer_location> const& nodes() const noexcept {
+  std::vector<adapters::peer_location> const& nodes() const noexcept {
     return changes_ ? changes_->nodes() : options_.nodes;
   }
   /// From `start` to `end`. `calls`: those that wait in this process.
@@ -381,12 +385,12 @@ class cluster_member {
 
   replica_host_options options_;
   Owner& owner_;
-  synod::detail::wide_log log_;
+  runtime::wide_log log_;
   group_type group_{*this, log_};
   std::optional<running>& replica_ = group_.slot();
 
  private:
-  peer_location const& own_location() const noexcept {
+  adapters::peer_location const& own_location() const noexcept {
     return *find_node(options_.nodes, options_.self);
   }
   /// A leader without connections to a quorum refuses commands: once they are in its log, nobody
@@ -436,7 +440,7 @@ class cluster_member {
     }
     wake();
   }
-  void disconnected(node_id peer, parting how, std::string_view why) noexcept {
+  void disconnected(node_id peer, adapters::parting how, std::string_view why) noexcept {
     members_.disconnected(peer);
     group_host_.space.receive(peer, {});
     if (!replica_) return;
@@ -495,6 +499,6 @@ class cluster_member {
   bool may_be_cut_off_ = false;  // a connection has ended, and no command was accepted since
 };
 
-}  // namespace synod::inline SYNOD_ABI::adapters::detail
+}  // namespace synod::inline SYNOD_ABI::runtime
 
 #include "synod/base/detail/restore_macros.inc"

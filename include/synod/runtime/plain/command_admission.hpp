@@ -16,7 +16,7 @@
 #include "synod/runtime/node/group_space.hpp"
 #include "synod/service/call_type.hpp"
 
-namespace synod::inline SYNOD_ABI::adapters::detail {
+namespace synod::inline SYNOD_ABI::runtime {
 
 /// `Group` is a `hosted_group`. The references outlive this object.
 template <class Group>
@@ -122,6 +122,6 @@ class command_admission final : synod::detail::command_gate {
   std::uint64_t session_rejections_ = 0;
 };
 
-}  // namespace synod::inline SYNOD_ABI::adapters::detail
+}  // namespace synod::inline SYNOD_ABI::runtime
 
 #include "synod/base/detail/restore_macros.inc"

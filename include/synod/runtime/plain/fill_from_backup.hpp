@@ -12,7 +12,7 @@
 #include "synod/store/backup_info.hpp"
 #include "synod/store/file_log/recovery.hpp"
 
-namespace synod::inline SYNOD_ABI::detail {
+namespace synod::inline SYNOD_ABI::runtime {
 
 /// `read(write)` runs a `backup_decoder` and returns its result. `check(error)` throws on failure.
 backup_info fill_from_backup(any_log& log, node_id self, auto const& read, auto const& check) {
@@ -40,18 +40,19 @@ backup_info restore_into(any_log& log, node_id self, std::string_view address,
   if (SYNOD_MUTANT(partial_restore_opens, true, false)) log.put_note(wal::restoring_note, "1");
   backup_info info = fill_from_backup(log, self, read, check);
   log.put_note(protocol_note, info.protocol);
-  log.put_note(history_note, std::to_string(info.cluster_id));  // for the ID of its successor
+  log.put_note(detail::history_note,
+               std::to_string(info.cluster_id));  // for the ID of its successor
   check(go_on_alone(log, self, address, entropy, next_era));
-  if (backup_requires_rules(log, info.index)) log.put_note(access_note, "1");
+  if (detail::backup_requires_rules(log, info.index)) log.put_note(detail::access_note, "1");
   // At a new address it is a copy, which may run beside its source.
-  if (!lists_address(log.note(former_nodes_note).value_or(""), address))
-    log.put_note(former_nodes_note, "");
+  if (!detail::lists_address(log.note(detail::former_nodes_note).value_or(""), address))
+    log.put_note(detail::former_nodes_note, "");
   log.committed({max_index});  // all of it, so that the old list of nodes is never acted on
   log.put_note(wal::restoring_note, "");
   check(log.sync());
   return info;
 }
 
-}  // namespace synod::inline SYNOD_ABI::detail
+}  // namespace synod::inline SYNOD_ABI::runtime
 
 #include "synod/base/detail/restore_macros.inc"

@@ -15,7 +15,7 @@
 #include "synod/runtime/plain/protocol_agreement.hpp"
 #include "synod/runtime/plain/version_announcer.hpp"
 
-namespace synod::inline SYNOD_ABI::adapters::detail {
+namespace synod::inline SYNOD_ABI::runtime {
 
 /// Proposes a higher protocol version if one is due, and returns whether it did. Not part of
 /// `group_turn`, because a `replica_host` needs it and has no calls.
@@ -56,4 +56,4 @@ class group_turn {
   std::optional<node_id> leader_;  // in the previous turn
 };
 
-}  // namespace synod::inline SYNOD_ABI::adapters::detail
+}  // namespace synod::inline SYNOD_ABI::runtime

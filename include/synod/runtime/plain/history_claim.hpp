@@ -20,7 +20,7 @@
 #include "synod/runtime/plain/rule_guard.hpp"
 #include "synod/wire/peer_address.hpp"
 
-namespace synod::inline SYNOD_ABI::adapters::detail {
+namespace synod::inline SYNOD_ABI::runtime {
 
 struct history_claim {
   cluster_history history;
@@ -105,12 +105,12 @@ inline std::optional<history_claim> decode_claim(std::span<std::byte const> byte
     return true;
   };
   if (!read(history.cluster_id, history.is_upgraded, has_entries) || !read_mark(receiver) ||
-      !read_size(history.disks, max_service_nodes))
+      !read_size(history.disks, adapters::max_service_nodes))
     return std::nullopt;
   for (initial_disk& each : history.disks) {
     if (!read(each.node.value, each.incarnation)) return std::nullopt;
   }
-  if (!read_text(founders, max_peer_text)) return std::nullopt;
+  if (!read_text(founders, adapters::max_peer_text)) return std::nullopt;
   if (!read_size(shared, max_shared_marks)) return std::nullopt;
   for (shared_mark& each : shared) {
     if (!read(each.node.value) || !read_mark(each.mark)) return std::nullopt;
@@ -121,7 +121,7 @@ inline std::optional<history_claim> decode_claim(std::span<std::byte const> byte
   if (from.at_end()) return claim;
   rule.emplace();
   if (!read_text(platform, max_platform_bytes) || !read(rule->for_sizes, rule->for_voters) ||
-      !read_size(rule->voters, max_service_nodes))
+      !read_size(rule->voters, adapters::max_service_nodes))
     return std::nullopt;
   for (node_id& voter : rule->voters) {
     if (!read(voter.value)) return std::nullopt;
@@ -129,6 +129,6 @@ inline std::optional<history_claim> decode_claim(std::span<std::byte const> byte
   return rule->is_valid() ? std::optional{std::move(claim)} : std::nullopt;
 }
 
-}  // namespace synod::inline SYNOD_ABI::adapters::detail
+}  // namespace synod::inline SYNOD_ABI::runtime
 
 #include "synod/base/detail/restore_macros.inc"

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: BSL-1.0
 // Keeps a member away from other histories, and fences it if its own may be wrong.
 // docs/data-safety.md states the rules.
+// long because it is one class.
 #pragma once
 
 #include "synod/base/detail/suspend_macros.inc"
@@ -37,7 +38,7 @@
 #include "synod/runtime/plain/replica_host_options.hpp"
 #include "synod/service/era_options.hpp"
 
-namespace synod::inline SYNOD_ABI::adapters::detail {
+namespace synod::inline SYNOD_ABI::runtime {
 
 /// `Replica` runs `sessions`, and `Table` is a `peer_table`. All references outlive the guard.
 template <class Replica, class Table>
@@ -47,7 +48,8 @@ class history_guard {
   /// when the `recovery_gate` opens.
   history_guard(replica_host_options const& options, cluster_history history, Replica& node,
                 Table& table, any_log& log, member_registry& members,
-                std::function<void(peer_refusal const&)> on_fenced, std::function<void()> on_open)
+                std::function<void(adapters::peer_refusal const&)> on_fenced,
+                std::function<void()> on_open)
       : options_(options),
         history_(std::move(history)),
         replica_(node),
@@ -58,7 +60,7 @@ class history_guard {
         recovered_(position()),
         gate_(
             table.host(), table.options(), options, log, node.machine().nodes(),
-            [this](peer_refusal const& why) { fence(why, ""); }, std::move(on_open)),
+            [this](adapters::peer_refusal const& why) { fence(why, ""); }, std::move(on_open)),
         rule_(hasher_of(std::type_identity<typename Replica::core_type>{}), options.self, log),
         missing_(missing_members()),
         probation_(log, table.host().now()) {}
@@ -110,24 +112,29 @@ class history_guard {
     return encode_claim(claim);
   }
   /// Why the sender of this hello is rejected; empty if it is admitted. May fence this node.
-  std::optional<peer_refusal> inspect(peer_hello const& hello, std::vector<disk_sighting> seen,
-                                      std::span<std::byte const> extension) {
-    if (is_fenced_) return peer_refusal{hello_refusal::stops, {}, {}};
+  std::optional<adapters::peer_refusal> inspect(adapters::peer_hello const& hello,
+                                                std::vector<disk_sighting> seen,
+                                                std::span<std::byte const> extension) {
+    if (is_fenced_) return adapters::peer_refusal{adapters::hello_refusal::stops, {}, {}};
     auto const claim = decode_claim(extension);
     if (auto why = inspect(hello, std::move(seen), claim ? &*claim : nullptr)) return why;
     if (!claim || !claim->rule || SYNOD_MUTANT(quorum_rules_mix, false, true)) return std::nullopt;
     if (!rule_.matches(*claim->rule))
-      return refused_for(hello_refusal::another_quorum_rule, hello.from.node.value, hello.to.value);
+      return adapters::refused_for(adapters::hello_refusal::another_quorum_rule,
+                                   hello.from.node.value, hello.to.value);
     if (claim->platform.empty() || options_.platform.empty() ||
         SYNOD_MUTANT(platforms_mix, claim->platform == options_.platform, true))
       return std::nullopt;
-    return refused_for(hello_refusal::another_platform, claim->platform, options_.platform);
+    return adapters::refused_for(adapters::hello_refusal::another_platform, claim->platform,
+                                 options_.platform);
   }
   /// This node has rejected a hello. A sender with data may be the only sign of an earlier cluster.
-  void rejects(peer_hello const& hello, std::span<std::byte const> extension, hello_refusal why) {
+  void rejects(adapters::peer_hello const& hello, std::span<std::byte const> extension,
+               adapters::hello_refusal why) {
     auto const claim = decode_claim(extension);
     if (hello.from.cluster != options_.cluster || !claim || !claim->has_entries) return;
-    if (why != hello_refusal::other_members && why != hello_refusal::other_founders &&
+    if (why != adapters::hello_refusal::other_members &&
+        why != adapters::hello_refusal::other_founders &&
         !conflict_between(history_, claim->history))
       return;
     gate_.dialed_by(hello);
@@ -142,9 +149,10 @@ class history_guard {
       options_.reports(report_level::warning,
                        "node " + std::to_string(hello.from.node.value) +
                            " of an earlier cluster runs, and knows another disk under this ID");
-      abandon_history(refused_for(hello_refusal::another_incarnation, log_.incarnation(), known));
+      abandon_history(adapters::refused_for(adapters::hello_refusal::another_incarnation,
+                                            log_.incarnation(), known));
     } else if (is_sole_member(log_) && is_later_recovery(log_, hello.from.founders)) {
-      fence({hello_refusal::other_members, {}, hello.from.founders}, "");
+      fence({adapters::hello_refusal::other_members, {}, hello.from.founders}, "");
     }
   }
   /// Whether this is a recovery of the cluster whose node has sent this claim.
@@ -156,22 +164,22 @@ class history_guard {
   }
 
   /// A peer has rejected this node. `dialed` is 0 if that peer has begun the handshake.
-  void rejected(peer_refusal const& answer, node_id dialed) {
+  void rejected(adapters::peer_refusal const& answer, node_id dialed) {
     bool const is_new = !options_.joins && !replica_.core().leadership().leader && is_unused(log_);
-    if (is_for_a_copy(answer.why)) {
+    if (adapters::is_for_a_copy(answer.why)) {
       if (is_about(answer, log_.current_life().value)) fence(answer, old_copy_note);
-    } else if (answer.why == hello_refusal::superseded) {
+    } else if (answer.why == adapters::hello_refusal::superseded) {
       if (is_about(answer, options_.self.value)) fence(answer, "");
-    } else if (answer.why == hello_refusal::another_incarnation) {
+    } else if (answer.why == adapters::hello_refusal::another_incarnation) {
       // A node that joined is also rejected by peers that only know the previous holder of its ID.
       bool const is_initial =
           SYNOD_MUTANT(lagging_peers_fence_reused_ids,
                        history_.disk_of(options_.self) == log_.incarnation(), true);
       if (is_about(answer, log_.incarnation()) && (is_new || (is_initial && yields())))
         abandon_history(answer);
-    } else if (answer.why == hello_refusal::another_history) {
+    } else if (answer.why == adapters::hello_refusal::another_history) {
       if (yields()) abandon_history(answer);
-    } else if (answer.why == hello_refusal::other_members) {
+    } else if (answer.why == adapters::hello_refusal::other_members) {
       // A node with entries may start again: the peer's list may be the wrong one.
       bool const is_replaced = SYNOD_MUTANT(old_nodes_ignore_a_recovery,
                                             shows_recovery(log_, options_, dialed, answer), false);
@@ -181,7 +189,7 @@ class history_guard {
 
   // --- open links ---
 
-  void connected(peer_identity const& peer) {
+  void connected(adapters::peer_identity const& peer) {
     access_.tell(table_, peer.node);
     collect_marks();
     marks_.connected(peer);
@@ -223,7 +231,7 @@ class history_guard {
     if (now >= shares_next_) share_marks(now);
     announce_members();
     if (members_.is_superseded())
-      fence(refused_for(hello_refusal::superseded, options_.self.value, 0), "");
+      fence(adapters::refused_for(adapters::hello_refusal::superseded, options_.self.value, 0), "");
     if (!unsent_.empty()) {
       for (node_id const peer : std::exchange(unsent_, {})) send_claim(peer);
     }
@@ -270,7 +278,7 @@ class history_guard {
     if (options_.bootstrap == bootstrap_policy::majority || !history_.is_provisional() ||
         !is_unused(log_))
       return missing;
-    for (peer_location const& each : options_.nodes) {
+    for (adapters::peer_location const& each : options_.nodes) {
       if (each.node == options_.self) continue;
       bool const is_unconfirmed = names_all_disks(history_) && !has_confirmed(each.node);
       if (!history_.disk_of(each.node) ||
@@ -294,12 +302,13 @@ class history_guard {
                                });
   }
   bool names_all_disks(cluster_history const& history) const {
-    return std::all_of(options_.nodes.begin(), options_.nodes.end(),
-                       [&](peer_location const& each) { return history.disk_of(each.node); });
+    return std::all_of(
+        options_.nodes.begin(), options_.nodes.end(),
+        [&](adapters::peer_location const& each) { return history.disk_of(each.node); });
   }
 
   /// A refusal names what it rejects as a decimal number.
-  static bool is_about(peer_refusal const& answer, std::uint64_t number) noexcept {
+  static bool is_about(adapters::peer_refusal const& answer, std::uint64_t number) noexcept {
     std::uint64_t found = 0;
     char const* const end = answer.found.data() + answer.found.size();
     return std::from_chars(answer.found.data(), end, found).ptr == end && found == number;
@@ -313,8 +322,9 @@ class history_guard {
 
   /// A link's first claim precedes its consensus messages, so a reverted node neither answers a
   /// request of that peer nor counts its vote.
-  std::optional<peer_refusal> inspect(peer_hello const& hello, std::vector<disk_sighting> seen,
-                                      history_claim const* claim) {
+  std::optional<adapters::peer_refusal> inspect(adapters::peer_hello const& hello,
+                                                std::vector<disk_sighting> seen,
+                                                history_claim const* claim) {
     auto const owner = is_newcomer() ? std::nullopt : members_.owner_of(hello.from.node);
     if (owner) seen.push_back(*owner);
     node_evidence const own{
@@ -324,7 +334,7 @@ class history_guard {
     node_evidence peer = evidence_of(hello.from);
     if (claim != nullptr) add_claim(peer, *claim);
     admission const verdict = admit(own, peer);
-    if (verdict.fences && verdict.fences->reason.why == hello_refusal::lost_state) {
+    if (verdict.fences && verdict.fences->reason.why == adapters::hello_refusal::lost_state) {
       fence(verdict.fences->reason, old_copy_note);
     } else if (verdict.fences) {
       abandon_history(verdict.fences->reason);
@@ -346,11 +356,11 @@ class history_guard {
   }
 
   /// The handshake could not compare them if either node was still waiting to join.
-  std::optional<peer_refusal> compare_founders(std::string const& theirs) const {
+  std::optional<adapters::peer_refusal> compare_founders(std::string const& theirs) const {
     std::string const own = log_.note(founders_note).value_or(theirs);
     if (SYNOD_MUTANT(newcomers_bridge_clusters, theirs.empty() || theirs == own, true))
       return std::nullopt;
-    return refused_for(hello_refusal::other_founders, theirs, own);
+    return adapters::refused_for(adapters::hello_refusal::other_founders, theirs, own);
   }
 
   bool learn(node_id from, history_claim const& claim) {
@@ -358,7 +368,7 @@ class history_guard {
     if (!why) why = inspect(table_.hello_of(from), {}, &claim);
     if (!why) adopt_founders(log_, table_, claim.founders);
     if (!why && !merge(claim.history))
-      why = refused_for(hello_refusal::not_recorded, log_.incarnation(), 0);
+      why = adapters::refused_for(adapters::hello_refusal::not_recorded, log_.incarnation(), 0);
     if (why) {
       table_.disconnect(from, *why);
     } else {
@@ -444,17 +454,18 @@ class history_guard {
   }
 
   /// Also stops the connected members, which may not reach the node that showed the other history.
-  void abandon_history(peer_refusal const& cause) {
+  void abandon_history(adapters::peer_refusal const& cause) {
     if (is_fenced_) return;
     if (is_unused(log_)) return fence(cause, second_cluster_note);
-    peer_refusal conflict{hello_refusal::another_history, cause.found, cause.expected};
-    if (cause.why == hello_refusal::another_incarnation)
+    adapters::peer_refusal conflict{adapters::hello_refusal::another_history, cause.found,
+                                    cause.expected};
+    if (cause.why == adapters::hello_refusal::another_incarnation)
       conflict.found = "node " + std::to_string(options_.self.value) + " on disk " + cause.found;
     fence(conflict, synod::detail::conflict_note);
     for (node_id const peer : table_.connected_peers()) table_.disconnect(peer, conflict);
   }
   /// The note, if any, makes later starts fail too.
-  void fence(peer_refusal const& cause, std::string_view note) {
+  void fence(adapters::peer_refusal const& cause, std::string_view note) {
     if (std::exchange(is_fenced_, true)) return;
     if (!note.empty()) (void)write_note(log_, note, "1");
     on_fenced_(cause);
@@ -467,7 +478,7 @@ class history_guard {
   any_log& log_;
   member_registry& members_;
   std::uint64_t announced_ = 0;  // `member_registry::changes` as last sent to all peers
-  std::function<void(peer_refusal const&)> on_fenced_;
+  std::function<void(adapters::peer_refusal const&)> on_fenced_;
   durable_position recovered_;
   recovery_gate gate_;
   peer_access access_{options_, log_};
@@ -486,6 +497,6 @@ class history_guard {
   bool is_fenced_ = false;
 };
 
-}  // namespace synod::inline SYNOD_ABI::adapters::detail
+}  // namespace synod::inline SYNOD_ABI::runtime
 
 #include "synod/base/detail/restore_macros.inc"

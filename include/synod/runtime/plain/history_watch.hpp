@@ -16,7 +16,7 @@
 #include "synod/service/any_log.hpp"
 #include "synod/service/era_options.hpp"
 
-namespace synod::inline SYNOD_ABI::adapters::detail {
+namespace synod::inline SYNOD_ABI::runtime {
 
 /// Notes each era, and warns once about an initial state that the cluster does not use.
 template <class Machine>
@@ -53,6 +53,6 @@ class history_watch {
   bool has_compared_ = false;
 };
 
-}  // namespace synod::inline SYNOD_ABI::adapters::detail
+}  // namespace synod::inline SYNOD_ABI::runtime
 
 #include "synod/base/detail/restore_macros.inc"

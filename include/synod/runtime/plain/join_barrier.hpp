@@ -16,7 +16,7 @@
 #include "synod/raft/message.hpp"
 #include "synod/runtime/node/node_notes.hpp"
 
-namespace synod::inline SYNOD_ABI::adapters::detail {
+namespace synod::inline SYNOD_ABI::runtime {
 
 /// "INDEX TERM" in decimal: the leader's commit index and term when this node joined.
 inline constexpr std::string_view joined_at_note = "joined at";
@@ -85,6 +85,6 @@ class join_barrier {
   bool has_entries_ = false;
 };
 
-}  // namespace synod::inline SYNOD_ABI::adapters::detail
+}  // namespace synod::inline SYNOD_ABI::runtime
 
 #include "synod/base/detail/restore_macros.inc"

@@ -27,7 +27,7 @@
 #include "synod/service/call_type.hpp"
 #include "synod/store/memory_log.hpp"
 
-namespace synod::inline SYNOD_ABI::detail {
+namespace synod::inline SYNOD_ABI::runtime {
 
 struct raft_in_memory : raft::with<option::storage<memory_log>> {};
 
@@ -49,8 +49,8 @@ struct local_client {
 /// See `local_cluster` for the public functions.
 class local_nodes {
  public:
-  local_nodes(std::size_t nodes, std::span<call_type const> types, any_typed_machine initial,
-              std::source_location by);
+  local_nodes(std::size_t nodes, std::span<detail::call_type const> types,
+              any_typed_machine initial, std::source_location by);
   ~local_nodes();
   local_nodes(local_nodes const&) = delete;
   local_nodes& operator=(local_nodes const&) = delete;
@@ -58,7 +58,7 @@ class local_nodes {
   /// Before the first call. The user may change `timeout` at any time.
   void use_timeout(any_duration const& timeout) noexcept { call_timeout_ = &timeout; }
   /// For calls through `replicated`.
-  call_target& target() const noexcept { return *concurrent_; }
+  detail::call_target& target() const noexcept { return *concurrent_; }
   /// Ends those calls, and runs their callbacks.
   void stop_client();
 
@@ -98,7 +98,7 @@ class local_nodes {
   };
 
   struct concurrent_client final : virtual_client {
-    concurrent_client(local_nodes* owner, std::span<call_type const> types)
+    concurrent_client(local_nodes* owner, std::span<detail::call_type const> types)
         : virtual_client(types, max_command_bytes), cluster(owner) {}
 
     instant now() const override { return cluster->now_; }
@@ -160,7 +160,7 @@ class local_nodes {
   std::uint64_t executed_ = 0;
 };
 
-}  // namespace synod::inline SYNOD_ABI::detail
+}  // namespace synod::inline SYNOD_ABI::runtime
 
 // The implementation headers do not have these, since a local cluster needs no node.
 #if !defined(SYNOD_LINKS_LIBRARY)

@@ -6,7 +6,7 @@
 
 #include "synod/runtime/plain/local_nodes.hpp"
 
-namespace synod::inline SYNOD_ABI::detail {
+namespace synod::inline SYNOD_ABI::runtime {
 
 SYNOD_INLINE void local_client::on_answer(ticket id, answer const& what) noexcept {
   if ((id.value & concurrent_bit) != 0)
@@ -24,7 +24,7 @@ SYNOD_INLINE void local_client::disconnect() {
   calls.disconnected();
 }
 
-SYNOD_INLINE local_nodes::local_nodes(std::size_t nodes, std::span<call_type const> types,
+SYNOD_INLINE local_nodes::local_nodes(std::size_t nodes, std::span<detail::call_type const> types,
                                       any_typed_machine initial, std::source_location by)
     : concurrent_(std::make_unique<concurrent_client>(this, types)),
       initial_(make_machine(std::move(initial))),
@@ -260,6 +260,6 @@ SYNOD_INLINE void local_nodes::turn(instant limit) {
     now_ = std::min(limit, std::max(next, now_ + microseconds(1)));
 }
 
-}  // namespace synod::inline SYNOD_ABI::detail
+}  // namespace synod::inline SYNOD_ABI::runtime
 
 #include "synod/base/detail/restore_macros.inc"

@@ -18,7 +18,7 @@
 #include "synod/runtime/wire/peer_link.hpp"
 #include "synod/wire/peer_handler.hpp"
 
-namespace synod::inline SYNOD_ABI::adapters::detail {
+namespace synod::inline SYNOD_ABI::runtime {
 
 /// A friend of `Member`.
 template <class Member>
@@ -58,7 +58,7 @@ struct member_peers {
     }
   }
   void on_connected(node_id peer, life in) noexcept { member.connected(peer, in); }
-  void on_disconnected(node_id peer, parting how, std::string_view why) noexcept {
+  void on_disconnected(node_id peer, adapters::parting how, std::string_view why) noexcept {
     member.disconnected(peer, how, why);
   }
   void on_unreachable(node_id peer, std::string_view why) noexcept {
@@ -70,25 +70,27 @@ struct member_peers {
   void on_refused(std::string_view who, std::string_view why) noexcept {
     member.reports_.refused(who, why);
   }
-  void on_rejection(peer_refusal const& why, node_id dialed) noexcept {
+  void on_rejection(adapters::peer_refusal const& why, node_id dialed) noexcept {
     member.guard_->rejected(why, dialed);
   }
 
   std::vector<std::byte> hello_extension(node_id to) const { return member.guard_->claim_for(to); }
-  std::optional<peer_refusal> inspect_hello(peer_hello const& hello,
-                                            std::vector<disk_sighting> seen,
-                                            std::span<std::byte const> extension) {
+  std::optional<adapters::peer_refusal> inspect_hello(adapters::peer_hello const& hello,
+                                                      std::vector<disk_sighting> seen,
+                                                      std::span<std::byte const> extension) {
     return member.guard_->inspect(hello, std::move(seen), extension);
   }
-  void on_listed(peer_location const& node) { member.guard_->access().add(*member.table_, node); }
-  std::optional<peer_refusal> check_access(peer_link const& link, node_id node) const {
+  void on_listed(adapters::peer_location const& node) {
+    member.guard_->access().add(*member.table_, node);
+  }
+  std::optional<adapters::peer_refusal> check_access(peer_link const& link, node_id node) const {
     return member.guard_->access().check(link, node);
   }
   bool succeeds(std::span<std::byte const> extension) const {
     return member.guard_->succeeds(extension);
   }
-  void on_rejected_hello(peer_hello const& hello, std::span<std::byte const> extension,
-                         hello_refusal why) {
+  void on_rejected_hello(adapters::peer_hello const& hello, std::span<std::byte const> extension,
+                         adapters::hello_refusal why) {
     member.guard_->rejects(hello, extension, why);
   }
   std::optional<std::uint64_t> incarnation_of(node_id peer) noexcept {
@@ -100,6 +102,6 @@ struct member_peers {
   }
 };
 
-}  // namespace synod::inline SYNOD_ABI::adapters::detail
+}  // namespace synod::inline SYNOD_ABI::runtime
 
 #include "synod/base/detail/restore_macros.inc"

@@ -27,7 +27,7 @@
 #include "synod/runtime/plain/join_barrier.hpp"
 #include "synod/runtime/plain/member_table.hpp"
 
-namespace synod::inline SYNOD_ABI::adapters::detail {
+namespace synod::inline SYNOD_ABI::runtime {
 
 class member_registry {
  public:
@@ -35,7 +35,7 @@ class member_registry {
   member_registry(node_id self, any_log& log) noexcept : self_(self), log_(log) {}
 
   /// Call it before recovery. `is_supported`: this node's core uses the table.
-  error open(bool is_supported, peer_address const& own = {}) {
+  error open(bool is_supported, adapters::peer_address const& own = {}) {
     // A wildcard says nothing about the listed address.
     if (own.port != 0 && own.host != "0.0.0.0" && own.host != "::") address_ = hash_of(own);
     is_supported_ = is_supported;
@@ -92,7 +92,7 @@ class member_registry {
     synod::detail::for_each_logged_command(log_, log_.base().index, index,
                                            [this](auto command) { applied(command); });
   }
-  void connected(peer_identity const& peer) { peers_[peer.node] = {peer.incarnation}; }
+  void connected(adapters::peer_identity const& peer) { peers_[peer.node] = {peer.incarnation}; }
   void disconnected(node_id peer) { peers_.erase(peer); }
   void add_to(history_claim& claim) const {
     claim.applies_for = applies_for_;
@@ -147,7 +147,7 @@ class member_registry {
     for (auto const& [node, each] : peers_) {
       if (each.applies_for == 0) continue;
       // The directory of a removed node must not take its ID from a node that is listed elsewhere.
-      peer_location const* const entry = find_node(listed, node);
+      adapters::peer_location const* const entry = find_node(listed, node);
       if (each.applies_at != 0 && entry != nullptr && each.applies_at != hash_of(entry->at))
         continue;
       applications_.push_back({node, each.disk, each.applies_for});
@@ -168,7 +168,9 @@ class member_registry {
     std::uint64_t applies_at = 0;
   };
 
-  static std::uint64_t hash_of(peer_address const& at) { return xxh3::hash(to_text(at), 0) | 1; }
+  static std::uint64_t hash_of(adapters::peer_address const& at) {
+    return xxh3::hash(to_text(at), 0) | 1;
+  }
 
   /// False if the text is unreadable.
   bool adopt(std::string_view text) {
@@ -214,6 +216,6 @@ class member_registry {
   bool takes_part_ = true;
 };
 
-}  // namespace synod::inline SYNOD_ABI::adapters::detail
+}  // namespace synod::inline SYNOD_ABI::runtime
 
 #include "synod/base/detail/restore_macros.inc"

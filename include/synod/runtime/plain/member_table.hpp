@@ -23,7 +23,7 @@
 #include "synod/runtime/node/node_list.hpp"
 #include "synod/runtime/node/node_notes.hpp"
 
-namespace synod::inline SYNOD_ABI::adapters::detail {
+namespace synod::inline SYNOD_ABI::runtime {
 
 struct member_record {
   node_id node;
@@ -57,7 +57,7 @@ struct member_table {
   /// Whether all listed nodes are members, and none of their IDs is vacant.
   bool is_settled(node_list const& listed,
                   synod::detail::wide_membership const& group) const noexcept {
-    return std::ranges::all_of(listed, [&](peer_location const& each) {
+    return std::ranges::all_of(listed, [&](adapters::peer_location const& each) {
       return group.find(each.node) != nullptr && !is_vacant(each.node);
     });
   }
@@ -90,7 +90,7 @@ inline std::optional<member_table> next_table(member_table const& current, node_
     std::erase_if(next.records, [&](member_record const& old) { return old.node == record.node; });
     next.records.push_back(record);
   };
-  for (peer_location const& each : listed) {
+  for (adapters::peer_location const& each : listed) {
     if (group.find(each.node) == nullptr && !current.is_vacant(each.node))
       put({each.node, next.version, {}, {}});
   }
@@ -119,10 +119,10 @@ inline std::optional<member_table> next_table(member_table const& current, node_
 /// whose ID is vacant leaves the group, and then joins it again.
 inline std::optional<node_list> admissible_nodes(member_table const& table, node_list listed,
                                                  synod::detail::wide_membership const& group) {
-  for (peer_location const& each : listed) {
+  for (adapters::peer_location const& each : listed) {
     if (group.find(each.node) == nullptr && !table.is_vacant(each.node)) return std::nullopt;
   }
-  std::erase_if(listed, [&](peer_location const& each) {
+  std::erase_if(listed, [&](adapters::peer_location const& each) {
     group_member const* const member = group.find(each.node);
     return member != nullptr && member->votes() && table.is_vacant(each.node);
   });
@@ -169,6 +169,6 @@ inline std::vector<std::byte> framed_table(member_table const& table) {
   return framed;
 }
 
-}  // namespace synod::inline SYNOD_ABI::adapters::detail
+}  // namespace synod::inline SYNOD_ABI::runtime
 
 #include "synod/base/detail/restore_macros.inc"

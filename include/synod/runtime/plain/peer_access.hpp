@@ -26,7 +26,7 @@
 #include "synod/runtime/plain/replica_host_options.hpp"
 #include "synod/service/detail/recovery_notes.hpp"
 
-namespace synod::inline SYNOD_ABI::adapters::detail {
+namespace synod::inline SYNOD_ABI::runtime {
 
 /// A `table` is the node's `peer_table`.
 class peer_access {
@@ -40,22 +40,24 @@ class peer_access {
   }
 
   /// Why the other side may not be this node; empty if it may.
-  std::optional<peer_refusal> check(peer_link const& link, node_id node) const {
+  std::optional<adapters::peer_refusal> check(peer_link const& link, node_id node) const {
     if (!is_closed()) return std::nullopt;
-    peer_location const* known = nullptr;
+    adapters::peer_location const* known = nullptr;
     for (node_list const* const list : {&from_peers_, &listed_}) {
-      for (peer_location const& each : *list) {
+      for (adapters::peer_location const& each : *list) {
         if (each.node != node) continue;
         if (link.is_node_at(each.at.host)) return std::nullopt;
         known = &each;
       }
     }
-    if (known == nullptr) return refused_for(hello_refusal::not_added, node.value, 0);
-    return refused_for(hello_refusal::not_a_node, std::to_string(node.value), known->at.host);
+    if (known == nullptr)
+      return adapters::refused_for(adapters::hello_refusal::not_added, node.value, 0);
+    return adapters::refused_for(adapters::hello_refusal::not_a_node, std::to_string(node.value),
+                                 known->at.host);
   }
 
   /// The log's list of nodes has this entry.
-  void add(auto& table, peer_location const& listed) {
+  void add(auto& table, adapters::peer_location const& listed) {
     if (insert(listed_, listed)) tell_all(table);
   }
   void tell(auto& table, node_id peer) const {
@@ -63,7 +65,7 @@ class peer_access {
     forwarded_request what;
     what.type = forwarded_type::access;
     what.number = SYNOD_MUTANT(rules_stay_with_their_node, changes_, std::uint64_t{0});
-    std::string const list = text_of_peers(listed_);
+    std::string const list = adapters::text_of_peers(listed_);
     table.send(peer, what, std::as_bytes(std::span{list}));
   }
   /// `members` is this node's current list. A former member stays connected only to learn that.
@@ -83,7 +85,7 @@ class peer_access {
   }
 
  private:
-  static constexpr std::size_t max_addresses = 16 * max_service_nodes;
+  static constexpr std::size_t max_addresses = 16 * adapters::max_service_nodes;
 
   bool is_closed() const noexcept {
     bool const has_rules = options_.access != nullptr && options_.access->has_rules;
@@ -92,23 +94,25 @@ class peer_access {
   /// After a restart, `members` is the list of the options until the log has been replayed.
   bool is_member(node_id node, node_list const& members) const {
     node_list stored;
-    (void)parse_peers(log_.note(synod::detail::nodes_note).value_or(""), stored, max_service_nodes);
+    (void)adapters::parse_peers(log_.note(synod::detail::nodes_note).value_or(""), stored,
+                                adapters::max_service_nodes);
     return find_node(stored.empty() ? members : stored, node) != nullptr;
   }
   /// False if it was there. The oldest makes room.
-  static bool insert(node_list& into, peer_location const& one) {
+  static bool insert(node_list& into, adapters::peer_location const& one) {
     if (std::find(into.begin(), into.end(), one) != into.end()) return false;
     if (into.size() == max_addresses) into.erase(into.begin());
     into.push_back(one);
     return true;
   }
   void merge(std::span<std::byte const> list) {
-    (void)read_entries({reinterpret_cast<char const*>(list.data()), list.size()},
-                       [this](std::string_view entry) {
-                         peer_location one;
-                         if (!read_peer(entry, one)) insert(from_peers_, one);
-                         return std::optional<std::string>{};
-                       });
+    (void)adapters::detail::read_entries({reinterpret_cast<char const*>(list.data()), list.size()},
+                                         [this](std::string_view entry) {
+                                           adapters::peer_location one;
+                                           if (!adapters::detail::read_peer(entry, one))
+                                             insert(from_peers_, one);
+                                           return std::optional<std::string>{};
+                                         });
   }
   void tell_all(auto& table) const {
     for (node_id const peer : table.connected_peers()) tell(table, peer);
@@ -130,6 +134,6 @@ class peer_access {
   std::uint64_t changes_ = 0;
 };
 
-}  // namespace synod::inline SYNOD_ABI::adapters::detail
+}  // namespace synod::inline SYNOD_ABI::runtime
 
 #include "synod/base/detail/restore_macros.inc"

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: BSL-1.0
 // The peer protocol of a plain service (runtime/wire/peer_frames.hpp) on `peer_links`.
+// long because it is one class.
 #pragma once
 
 #include "synod/base/detail/suspend_macros.inc"
@@ -21,22 +22,22 @@
 #include "synod/wire/peer_handler.hpp"
 #include "synod/wire/peer_hello.hpp"
 
-namespace synod::inline SYNOD_ABI::adapters::detail {
+namespace synod::inline SYNOD_ABI::runtime {
 
 /// `Handler` is a `peer_handler`. It may add to the handshake: see `cluster_member`.
 template <class Message, class Handler>
 class peer_table final : private link_protocol {
  public:
   /// `version` is the newest protocol that this node offers.
-  peer_table(alarm_queue& host, peer_identity self, peer_options const& chosen,
-             std::vector<peer_location> const& nodes, Handler& handler,
+  peer_table(alarm_queue& host, adapters::peer_identity self, adapters::peer_options const& chosen,
+             std::vector<adapters::peer_location> const& nodes, Handler& handler,
              std::uint32_t version = protocol_version)
       : host_(host),
         self_(std::move(self)),
         version_(version),
         handler_(handler),
         links_(host, chosen, *this) {
-    for (peer_location const& each : nodes) {
+    for (adapters::peer_location const& each : nodes) {
       if (each.node == self_.node) {
         own_address_ = each.at;
         continue;
@@ -49,9 +50,9 @@ class peer_table final : private link_protocol {
   peer_table& operator=(peer_table const&) = delete;
   ~peer_table() { stop(); }
 
-  maybe_error listen(peer_address const& at) { return links_.network().listen(at); }
+  maybe_error listen(adapters::peer_address const& at) { return links_.network().listen(at); }
   alarm_queue& host() const noexcept { return host_; }
-  peer_options const& options() const noexcept { return links_.options(); }
+  adapters::peer_options const& options() const noexcept { return links_.options(); }
   std::uint16_t port() const { return links_.network().port(); }
   void begin() {
     links_.network().start_accepting();
@@ -65,7 +66,8 @@ class peer_table final : private link_protocol {
     loopback_alarm_.cancel();
     reconnect_alarm_.cancel();
     links_.for_each([](node_id, peer_link& link) {
-      link.close_with(frame_kind::refusal, peer_refusal{hello_refusal::stops, {}, {}});
+      link.close_with(frame_kind::refusal,
+                      adapters::peer_refusal{adapters::hello_refusal::stops, {}, {}});
     });
     links_.stop();
   }
@@ -73,11 +75,11 @@ class peer_table final : private link_protocol {
   // --- who belongs to the cluster; after `begin` ---
 
   /// One more peer, or another address of one, which is tried in turn with the one before.
-  void meet(peer_location const& at) {
+  void meet(adapters::peer_location const& at) {
     if (at.node == self_.node) return;
     if constexpr (extends_hello) handler_.on_listed(at);
     auto const [known, is_new] = peers_.try_emplace(at.node);
-    std::optional<peer_address> before;
+    std::optional<adapters::peer_address> before;
     if (!is_new && !std::exchange(known->second.is_guest, false)) {
       if (links_.has_address(at.node, at.at)) return;
       before = links_.address_of(at.node);
@@ -107,7 +109,7 @@ class peer_table final : private link_protocol {
     reconnect_alarm_.set({});
   }
   /// Closes an open link, tells the peer why, and calls the handler's `on_disconnected`.
-  void disconnect(node_id node, peer_refusal const& why) {
+  void disconnect(node_id node, adapters::peer_refusal const& why) {
     peer_link* const link = links_.link_to(node);
     if (link == nullptr) return;
     link->close_with(frame_kind::refusal, why);
@@ -144,7 +146,9 @@ class peer_table final : private link_protocol {
     return link == nullptr ? 0 : link->hello->protocol;
   }
   /// The node must be connected.
-  peer_hello const& hello_of(node_id node) const noexcept { return *links_.link_to(node)->hello; }
+  adapters::peer_hello const& hello_of(node_id node) const noexcept {
+    return *links_.link_to(node)->hello;
+  }
   /// Empty if it is not known.
   std::string address_of(node_id node) const {
     if (node == self_.node) return own_address_ ? to_text(*own_address_) : "";
@@ -152,7 +156,7 @@ class peer_table final : private link_protocol {
     return known != peers_.end() && !known->second.is_guest ? to_text(links_.address_of(node)) : "";
   }
   std::string about(node_id node) const {
-    return is_connected(node) ? printable(hello_of(node).from.about) : std::string();
+    return is_connected(node) ? adapters::printable(hello_of(node).from.about) : std::string();
   }
 
  private:
@@ -251,7 +255,7 @@ class peer_table final : private link_protocol {
       if (!in) return unless_newer(link, in.error());
       handler_.on_message(link.established, in->message, in->entries);
     } else if (kind == frame_kind::forwarded && is_open) {
-      auto const in = read_forwarded(body);
+      auto const in = adapters::read_forwarded(body);
       if (!in) return unless_newer(link, in.error());
       handler_.on_forwarded(link.established, in->what, in->bytes);
     } else if (kind == frame_kind::hello) {
@@ -289,17 +293,17 @@ class peer_table final : private link_protocol {
   void say_hello(peer_link& link, node_id to) {
     std::vector<std::byte> extension;
     if constexpr (extends_hello) extension = handler_.hello_extension(to);
-    link.send(2, frame_kind::hello, extension, peer_hello{version_, self_, to});
+    link.send(2, frame_kind::hello, extension, adapters::peer_hello{version_, self_, to});
   }
   std::optional<error> on_hello(peer_link& link, std::span<std::byte const> body) {
     if (link.stage != link_stage::hello_sent && link.stage != link_stage::hello_awaited)
       return error{errc::bad_input, "frame: a second hello", 0};
-    auto const hello = read_hello(body);
+    auto const hello = adapters::read_hello(body);
     if (!hello) return hello.error();
     link.hello = *hello;
     auto const extension = body.subspan(std::min(encoded_size(*hello), body.size()));
     link.hello_extension.assign(extension.begin(), extension.end());
-    peer_identity const& from = hello->from;
+    adapters::peer_identity const& from = hello->from;
     if (auto const refused = judge(link)) {
       refuse(link, *refused);
       if constexpr (extends_hello) {
@@ -307,7 +311,8 @@ class peer_table final : private link_protocol {
       }
     } else if (!handler_.incarnation_of(from.node) &&
                !handler_.record_incarnation(from.node, from.incarnation)) {
-      refuse(link, refused_for(hello_refusal::not_recorded, from.incarnation, 0));
+      refuse(link,
+             adapters::refused_for(adapters::hello_refusal::not_recorded, from.incarnation, 0));
     } else if (link.dialled) {
       link.send(2, frame_kind::ready, {});
       open(link);
@@ -318,43 +323,45 @@ class peer_table final : private link_protocol {
     return std::nullopt;
   }
   /// A program that is too old to be admitted may still show another history.
-  std::optional<peer_refusal> judge(peer_link const& link) {
-    std::optional<peer_refusal> refused = judge_identity(link);
+  std::optional<adapters::peer_refusal> judge(peer_link const& link) {
+    std::optional<adapters::peer_refusal> refused = judge_identity(link);
     if constexpr (requires { handler_.protocol(); }) {
-      bool const differs = refused && refused->why == hello_refusal::another_history;
+      bool const differs = refused && refused->why == adapters::hello_refusal::another_history;
       if (!differs && handler_.protocol() > link.hello->protocol)
-        return another_protocol(*link.hello);
+        return adapters::another_protocol(*link.hello);
     }
     return refused;
   }
-  std::optional<peer_refusal> judge_identity(peer_link const& link) {
-    peer_hello const& hello = *link.hello;
+  std::optional<adapters::peer_refusal> judge_identity(peer_link const& link) {
+    adapters::peer_hello const& hello = *link.hello;
     peer const* const met = find(hello.from.node);
-    std::optional<known_peer> known;
-    if (met != nullptr || (!self_.founders.empty() && may_belong_together(hello.from, self_)))
+    std::optional<adapters::known_peer> known;
+    if (met != nullptr ||
+        (!self_.founders.empty() && adapters::may_belong_together(hello.from, self_)))
       known.emplace().is_guest = met == nullptr || may_dial_us(*met);
-    std::optional<peer_refusal> refused = adapters::judge(hello, self_, link.dialled, known);
+    std::optional<adapters::peer_refusal> refused =
+        adapters::judge(hello, self_, link.dialled, known);
     if constexpr (requires { handler_.has_leader(); }) {
       bool is_meant = hello.to == self_.node;
       if constexpr (extends_hello) is_meant = is_meant || handler_.succeeds(link.hello_extension);
-      if (refused && refused->why == hello_refusal::other_members &&
+      if (refused && refused->why == adapters::hello_refusal::other_members &&
           (!handler_.has_leader() || !is_meant))
-        refused->why = hello_refusal::other_founders;
+        refused->why = adapters::hello_refusal::other_founders;
     }
-    if (refused && refused->why != hello_refusal::wrong_direction) return refused;
+    if (refused && refused->why != adapters::hello_refusal::wrong_direction) return refused;
     if (auto stranger = check_access(link, hello.from.node)) return stranger;
     if (refused) refused->expected = to_text(links_.address_of(hello.from.node));
     // A node that stops on a wrong disk must hear of it, whichever side has dialed.
     if (refused && !extends_hello) return refused;
-    std::optional<peer_refusal> const fault = judge_disks(link, met);
+    std::optional<adapters::peer_refusal> const fault = judge_disks(link, met);
     return fault ? fault : refused;
   }
-  std::optional<peer_refusal> check_access(peer_link const& link, node_id node) const {
+  std::optional<adapters::peer_refusal> check_access(peer_link const& link, node_id node) const {
     if constexpr (extends_hello) return handler_.check_access(link, node);
     return std::nullopt;
   }
-  std::optional<peer_refusal> judge_disks(peer_link const& link, peer const* met) {
-    peer_identity const& from = link.hello->from;
+  std::optional<adapters::peer_refusal> judge_disks(peer_link const& link, peer const* met) {
+    adapters::peer_identity const& from = link.hello->from;
     std::vector<disk_sighting> seen;
     if (met != nullptr && met->last_met) seen.push_back(*met->last_met);
     if constexpr (extends_hello) {
@@ -371,8 +378,9 @@ class peer_table final : private link_protocol {
   /// direction is not: this node may have learned of the other just now.
   void open(peer_link& link) {
     auto const refused = judge(link);
-    if (refused && refused->why != hello_refusal::wrong_direction) return refuse(link, *refused);
-    peer_identity const& from = link.hello->from;
+    if (refused && refused->why != adapters::hello_refusal::wrong_direction)
+      return refuse(link, *refused);
+    adapters::peer_identity const& from = link.hello->from;
     auto const [met, is_new] = peers_.try_emplace(from.node);
     if (peer_link* const old = links_.link_to(from.node)) links_.fail(*old, "the node reconnected");
     if (links_.is_stopped()) return;
@@ -387,24 +395,25 @@ class peer_table final : private link_protocol {
 
   // --- failures ---
 
-  void refuse(peer_link& link, peer_refusal const& why) {
+  void refuse(peer_link& link, adapters::peer_refusal const& why) {
     peer_links::reject(link, why);
     refused(link, why, "refused: " + to_text(why));
   }
   std::optional<error> on_refusal(peer_link& link, std::span<std::byte const> body) {
-    auto const why = decode<peer_refusal>(body);
+    auto const why = decode<adapters::peer_refusal>(body);
     if (!why) return why.error();
     node_id const node = link.established;
-    bool const stops = why->why == hello_refusal::stops;
-    bool const is_about_itself =
-        stops || why->why == hello_refusal::lost_state || why->why == hello_refusal::lost_disk;
+    bool const stops = why->why == adapters::hello_refusal::stops;
+    bool const is_about_itself = stops || why->why == adapters::hello_refusal::lost_state ||
+                                 why->why == adapters::hello_refusal::lost_disk;
     std::string const text = (is_about_itself ? "" : "it rejects this node: ") + to_text(*why);
     node_id const sender = link.dialled ? *link.dialled : link.hello->from.node;
     bool const counts = !stops && (node != node_id{} || !check_access(link, sender));
     links_.close(link);
     if (node != node_id{}) expect_absence();
     if (node != node_id{})
-      handler_.on_disconnected(node, stops ? parting::goodbye : parting::broken, text);
+      handler_.on_disconnected(node, stops ? adapters::parting::goodbye : adapters::parting::broken,
+                               text);
     if constexpr (extends_hello) {
       if (!links_.is_stopped() && counts) handler_.on_rejection(*why, link.dialled.value_or(node));
     } else if constexpr (requires { handler_.on_refusal(*why); }) {
@@ -413,13 +422,13 @@ class peer_table final : private link_protocol {
     if (node == node_id{}) refused(link, *why, text);
     return std::nullopt;
   }
-  void refused(peer_link const& link, peer_refusal const& why, std::string const& text) {
-    bool const is_wrong_way = why.why == hello_refusal::wrong_direction;
+  void refused(peer_link const& link, adapters::peer_refusal const& why, std::string const& text) {
+    bool const is_wrong_way = why.why == adapters::hello_refusal::wrong_direction;
     if (link.dialled) {
       node_id const node = *link.dialled;
       if (is_connected(node)) return;
       // If this node only greets, the other one dials and learns the same.
-      if (why.why >= hello_refusal::another_history ||
+      if (why.why >= adapters::hello_refusal::another_history ||
           (!is_greeting(node) && !(is_wrong_way && peers_.at(node).is_refused)))
         report(link, text);
       // Another node may be listening there.
@@ -432,12 +441,15 @@ class peer_table final : private link_protocol {
       return links_.hasten(link.hello->from.node);
     }
     if (known != nullptr) known->is_refused = true;
-    if (why.why == hello_refusal::own_id && link.hello->from.founders == probe_founders) return;
+    if (why.why == adapters::hello_refusal::own_id &&
+        link.hello->from.founders == adapters::detail::probe_founders)
+      return;
     report(link, text);
   }
   void on_late(peer_link& link) override {
     std::uint64_t const limit = links_.options().hello_timeout.ns / 1'000'000;
-    if (!link.dialled) refuse(link, refused_for(hello_refusal::no_hello, 0, limit));
+    if (!link.dialled)
+      refuse(link, adapters::refused_for(adapters::hello_refusal::no_hello, 0, limit));
   }
   void on_handshake_failed(peer_link const& link, link_stage before,
                            std::string const& reason) override {
@@ -457,7 +469,7 @@ class peer_table final : private link_protocol {
   }
   void on_down(node_id node, std::string const& reason) override {
     expect_absence();
-    handler_.on_disconnected(node, parting::broken, reason);
+    handler_.on_disconnected(node, adapters::parting::broken, reason);
   }
   void on_local_problem(std::string const& reason, bool is_shortage) override {
     had_shortage_ = had_shortage_ || is_shortage;
@@ -472,8 +484,8 @@ class peer_table final : private link_protocol {
   }
 
   alarm_queue& host_;
-  peer_identity self_;
-  std::optional<peer_address> own_address_;
+  adapters::peer_identity self_;
+  std::optional<adapters::peer_address> own_address_;
   std::uint32_t version_;
   Handler& handler_;
   std::map<node_id, peer> peers_;
@@ -491,6 +503,6 @@ class peer_table final : private link_protocol {
   bool follows_log_ = false;
 };
 
-}  // namespace synod::inline SYNOD_ABI::adapters::detail
+}  // namespace synod::inline SYNOD_ABI::runtime
 
 #include "synod/base/detail/restore_macros.inc"

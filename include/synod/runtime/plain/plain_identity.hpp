@@ -14,7 +14,7 @@
 #include "synod/runtime/node/cluster_identity.hpp"
 #include "synod/service/era_options.hpp"
 
-namespace synod::inline SYNOD_ABI::adapters::detail {
+namespace synod::inline SYNOD_ABI::runtime {
 
 inline cluster_identity identity_in(any_log const& log, bool has_leader, std::uint64_t era_floor,
                                     std::uint32_t protocol) {
@@ -44,6 +44,6 @@ std::uint64_t identity_version(auto const& member) noexcept {
          2 * member.protocol() + (member.has_leader() ? 1U : 0U);
 }
 
-}  // namespace synod::inline SYNOD_ABI::adapters::detail
+}  // namespace synod::inline SYNOD_ABI::runtime
 
 #include "synod/base/detail/restore_macros.inc"

@@ -10,7 +10,7 @@
 #include "synod/runtime/node/node_notes.hpp"
 #include "synod/service/detail/recovery_notes.hpp"
 
-namespace synod::inline SYNOD_ABI::adapters::detail {
+namespace synod::inline SYNOD_ABI::runtime {
 
 class probation {
  public:
@@ -42,4 +42,4 @@ class probation {
   bool holds_ = false;
 };
 
-}  // namespace synod::inline SYNOD_ABI::adapters::detail
+}  // namespace synod::inline SYNOD_ABI::runtime

@@ -17,9 +17,7 @@
 #include "synod/machine/session_nodes.hpp"
 #include "synod/quorum/membership.hpp"
 
-namespace synod::inline SYNOD_ABI {
-
-namespace detail {
+namespace synod::inline SYNOD_ABI::runtime {
 
 /// Who reads the log, or is going to: this node, the members that its core knows, and the `node` of
 /// each of `listed`. Each once.
@@ -36,8 +34,6 @@ std::vector<node_id> readers_of_log(node_id self, auto const& core, auto const& 
   }
   return all;
 }
-
-}  // namespace detail
 
 /// Once every node runs a program that knows a later version, whoever leads says so in the log.
 /// The `oldest_protocol_version` waits for nobody, because older nodes cannot connect.
@@ -56,7 +52,7 @@ class protocol_agreement {
     if (state.protocol() >= own || !core.leadership().leads) return {};
     if (state.protocol() < proposed_ && now < next_) return {};
     std::vector<std::uint32_t> known;
-    for (node_id const node : detail::readers_of_log(self_, core, listed)) {
+    for (node_id const node : runtime::readers_of_log(self_, core, listed)) {
       std::uint32_t const version = node == self_ ? own : protocol_of(node);
       if (SYNOD_MUTANT(upgrade_forgets_the_absent, true, version != 0))
         known.push_back(version != 0 ? version : oldest_protocol_version);
@@ -76,6 +72,6 @@ class protocol_agreement {
   instant next_;
 };
 
-}  // namespace synod::inline SYNOD_ABI
+}  // namespace synod::inline SYNOD_ABI::runtime
 
 #include "synod/base/detail/restore_macros.inc"

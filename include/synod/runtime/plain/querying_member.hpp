@@ -18,7 +18,7 @@
 #include "synod/runtime/node/client_guard.hpp"
 #include "synod/runtime/plain/command_admission.hpp"
 
-namespace synod::inline SYNOD_ABI::adapters::detail {
+namespace synod::inline SYNOD_ABI::runtime {
 
 /// `Member` is `Base`, a `cluster_member`, or a class derived from it.
 template <class Member, class Base>
@@ -26,7 +26,7 @@ class querying_member final : public Member {
  public:
   using Member::Member;
 
-  synod::detail::call_catalog calls;
+  runtime::call_catalog calls;
   /// They have the leader's response to the announcement, whereas the replica may be far behind.
   outstanding_calls const* own_calls = nullptr;
   /// See `group_space::pace`.
@@ -50,10 +50,10 @@ class querying_member final : public Member {
         auto const& typed = local()->machine().inner();
         std::size_t const max_bytes = local()->settings().max_batch_bytes -
                                       framed_bytes(1 + encoded_size(machine::session_request{}));
-        synod::detail::call_adapter<std::remove_cvref_t<decltype(typed)>> const adapt{calls, typed,
-                                                                                      max_bytes};
+        runtime::call_adapter<std::remove_cvref_t<decltype(typed)>> const adapt{calls, typed,
+                                                                                max_bytes};
         bool const is_early = awaits_schema();
-        adapted = synod::detail::adapted_entries(entries, [&](auto call) {
+        adapted = runtime::adapted_entries(entries, [&](auto call) {
           must_wait = must_wait || (is_early && calls.find(call) != nullptr);
           return adapt(call);
         });
@@ -61,7 +61,7 @@ class querying_member final : public Member {
     }
     if (must_wait) return this->Base::owner_.on_answer(id, refused(refusal::full));
     if (!adapted.empty()) {
-      entries = synod::detail::fitting_prefix(
+      entries = runtime::fitting_prefix(
           {adapted, entries.entries}, local()->settings().max_batch_bytes,
           [&](answer const& what) { this->Base::owner_.on_answer(id, what); });
     }
@@ -114,6 +114,6 @@ class querying_member final : public Member {
   }
 };
 
-}  // namespace synod::inline SYNOD_ABI::adapters::detail
+}  // namespace synod::inline SYNOD_ABI::runtime
 
 #include "synod/base/detail/restore_macros.inc"

@@ -16,7 +16,7 @@
 #include "synod/raft/quorums.hpp"
 #include "synod/runtime/plain/rule_guard.hpp"
 
-namespace synod::inline SYNOD_ABI::adapters::detail {
+namespace synod::inline SYNOD_ABI::runtime {
 
 /// Depends only on which sets of `voters` are quorums, and is 0 if those are the majorities.
 std::uint64_t hash_of_quorums(std::size_t voters, auto const& elect, auto const& commit) {
@@ -79,6 +79,6 @@ quorum_hasher hasher_of(std::type_identity<raft::core<Config>>) {
   return hasher;
 }
 
-}  // namespace synod::inline SYNOD_ABI::adapters::detail
+}  // namespace synod::inline SYNOD_ABI::runtime
 
 #include "synod/base/detail/restore_macros.inc"

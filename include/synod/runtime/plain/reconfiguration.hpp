@@ -29,7 +29,7 @@
 #include "synod/text.hpp"
 #include "synod/wire/peer_hello.hpp"
 
-namespace synod::inline SYNOD_ABI::adapters {
+namespace synod::inline SYNOD_ABI::runtime {
 
 struct reconfiguration_options {
   node_id self;
@@ -65,7 +65,7 @@ class reconfiguration {
   /// At the end of every turn of the loop.
   void serve(instant now) { serve(now, nullptr); }
   /// `table`: null unless the log assigns IDs to disks.
-  void serve(instant now, detail::member_table const* table) {
+  void serve(instant now, runtime::member_table const* table) {
     table_ = table;
     read_wanted();
     if (compares_peers_) compare_peers();
@@ -120,7 +120,9 @@ class reconfiguration {
     }
     return size <= std::max(capacity(), members().who.members.size());
   }
-  peer_location const& own() const noexcept { return *find_node(options_.nodes, options_.self); }
+  adapters::peer_location const& own() const noexcept {
+    return *find_node(options_.nodes, options_.self);
+  }
   std::optional<node_id> leader() const noexcept { return replica_.core().leadership().leader; }
   static std::string_view as_text(std::span<std::byte const> bytes) noexcept {
     return {reinterpret_cast<char const*>(bytes.data()), bytes.size()};
@@ -149,9 +151,10 @@ class reconfiguration {
     std::string_view const text = as_text(replica_.machine().nodes());
     if (text == read_) return;
     read_ = text;
-    if (parse_peers(text, wanted_, max_service_nodes)) wanted_.clear();  // from a newer version
-    for (peer_location const& each : wanted_) transport_.meet(each);
-    peer_location const* const listed = find_node(wanted_, options_.self);
+    if (adapters::parse_peers(text, wanted_, adapters::max_service_nodes))
+      wanted_.clear();  // from a newer version
+    for (adapters::peer_location const& each : wanted_) transport_.meet(each);
+    adapters::peer_location const* const listed = find_node(wanted_, options_.self);
     if (listed != nullptr && listed->at != own().at) {
       reports_.warn("the node list has this node at " + to_text(listed->at) +
                     ", and it listens at " + to_text(own().at));
@@ -162,7 +165,7 @@ class reconfiguration {
   void compare_peers() {
     if (!leader() || replica_.applied() < replica_.core().commit()) return;
     compares_peers_ = false;
-    if (std::string const list = text_of_peers(nodes());
+    if (std::string const list = adapters::text_of_peers(nodes());
         log_.note(synod::detail::nodes_note) != list)
       log_.put_note(synod::detail::nodes_note, list);
     if (find_node(wanted_, options_.replaces) && find_node(wanted_, options_.self)) {
@@ -170,12 +173,13 @@ class reconfiguration {
                     std::to_string(options_.replaces.value) +
                     ", which is still a member; remove it");
     }
-    for (peer_location const& given : options_.nodes) {
-      peer_location const* const listed = find_node(wanted_, given.node);
+    for (adapters::peer_location const& given : options_.nodes) {
+      adapters::peer_location const* const listed = find_node(wanted_, given.node);
       if (listed == nullptr || *listed == given) continue;
       if (!has_roles({given}) && (listed->at == given.at || given.node == options_.self)) continue;
-      reports_.warn("`peers` has " + text_of_peers({given}) + ", but the cluster has " +
-                    text_of_peers({*listed}) + "; correct `peers`, or change the list of nodes");
+      reports_.warn("`peers` has " + adapters::text_of_peers({given}) + ", but the cluster has " +
+                    adapters::text_of_peers({*listed}) +
+                    "; correct `peers`, or change the list of nodes");
     }
   }
   void watch_newcomers(instant now) {
@@ -186,21 +190,21 @@ class reconfiguration {
     absent_ = std::move(absent);
     if (absent_.empty() || !warns_of_absent_ || now < *warns_of_absent_) return;
     warns_of_absent_.reset();
-    reports_.warn("joining node " + text_of_peers(absent_) +
+    reports_.warn("joining node " + adapters::text_of_peers(absent_) +
                   " is not connected; a change that would leave fewer voters waits for it. Start "
                   "it, replace it, or remove it from the list of nodes");
   }
   /// An initial member whose ID is vacant leaves and joins again, by the list in the log.
   void log_initial_nodes(instant now) {
     if (table_ == nullptr || table_->records.empty() || now < asks_next_ ||
-        list_of(options_.nodes) != members_in(log_))
+        adapters::list_of(options_.nodes) != members_in(log_))
       return;
     asks_next_ = now + options_.election_timeout;
     replica_.propose(payload{amendment(options_.nodes), 1}, now);
   }
   /// Replaces the list that this node has applied, and no later one.
   std::vector<std::byte> amendment(node_list const& next) const {
-    std::string const list = text_of_peers(next);
+    std::string const list = adapters::text_of_peers(next);
     return machine::framed_command(
         machine::session_amend_nodes{std::as_bytes(std::span{list}), replica_.machine().nodes()});
   }
@@ -208,7 +212,7 @@ class reconfiguration {
     auto const& who = members().who;
     std::optional<node_list> admitted;
     if (table_ != nullptr && !table_->is_settled(wanted_, who)) {
-      admitted = detail::admissible_nodes(*table_, wanted_, who);
+      admitted = runtime::admissible_nodes(*table_, wanted_, who);
       if (!admitted) return;
     }
     node_list const& goal = admitted ? *admitted : wanted_;
@@ -286,7 +290,7 @@ class reconfiguration {
     asks_next_ = now + duration{options_.election_timeout.ns / 2};
     if (leader()) return;
     group_member const* const member = members().who.find(options_.self);
-    for (peer_location const& each : nodes()) {
+    for (adapters::peer_location const& each : nodes()) {
       if (asks_to_join_) {
         ask_to_join(each.node, has_versions);
       } else if (member != nullptr && member->learner) {
@@ -299,13 +303,13 @@ class reconfiguration {
     what.type = forwarded_type::join;
     what.number = options_.replaces.value;
     what.entries = SYNOD_MUTANT(old_programs_join, versions_first, false) ? 1 : 0;
-    std::string const entry = asks_to_join_ ? text_of_peers({own()}) : "";
+    std::string const entry = asks_to_join_ ? adapters::text_of_peers({own()}) : "";
     transport_.sender().send(whom, what, std::as_bytes(std::span{entry}));
   }
   void send_required_versions(node_id to) {
     if constexpr (has_versions) {
       send(to, forwarded_type::required_versions, 0,
-           as_text(synod::detail::required_versions(replica_.machine().inner())));
+           as_text(runtime::required_versions(replica_.machine().inner())));
     } else {
       send(to, forwarded_type::join_reply, 0, "the cluster runs a different state machine");
     }
@@ -313,21 +317,22 @@ class reconfiguration {
   void handle_required_versions(node_id from, [[maybe_unused]] std::span<std::byte const> required,
                                 [[maybe_unused]] instant now) {
     if constexpr (has_versions) {
-      error const why =
-          synod::detail::check_required_versions(replica_.machine().inner(), required);
+      error const why = runtime::check_required_versions(replica_.machine().inner(), required);
       if (why.code != errc::ok) return replica_.stop(why, now);
     }
     if (asks_to_join_) ask_to_join(from, false);
   }
   /// Any node that knows a leader proposes the new list. Of several that do, the first counts.
   void handle_join(node_id from, std::string_view entry, node_id replaces, instant now) {
-    peer_location comes;
-    if (entry.size() > machine::max_node_list_bytes || detail::read_peer(entry, comes)) return;
+    adapters::peer_location comes;
+    if (entry.size() > machine::max_node_list_bytes || adapters::detail::read_peer(entry, comes))
+      return;
     if (comes.node != from || members().who.find(options_.self) == nullptr) return;
     read_wanted();
     // The options of a node that is still joining may list others that the log does not.
     if (SYNOD_MUTANT(joiners_answer_from_options,
-                     wanted_.empty() && list_of(options_.nodes) != members_in(log_), false))
+                     wanted_.empty() && adapters::list_of(options_.nodes) != members_in(log_),
+                     false))
       return;
     // The nodes of a recovered cluster replay the lists of the lost one, in which the joining node
     // may be. Only a leader knows that it is past them.
@@ -353,16 +358,18 @@ class reconfiguration {
                         false);
   }
   /// Why it cannot; an empty text: it is in the list; nothing: it is to be.
-  std::optional<std::string> reply_to_join(peer_location const& comes, node_id replaces) const {
+  std::optional<std::string> reply_to_join(adapters::peer_location const& comes,
+                                           node_id replaces) const {
     if (!leader())
       return "the cluster has no leader yet; the logs of its nodes say what they wait for";
-    if (peer_location const* const listed = find_node(nodes(), comes.node)) {
+    if (adapters::peer_location const* const listed = find_node(nodes(), comes.node)) {
       return listed->at == comes.at ? "" : "its ID is in use by the node at " + to_text(listed->at);
     }
     if (table_ != nullptr && table_->find(comes.node) != nullptr)
       return "it was removed. Give it another ID, or add its ID to the list of nodes again";
     if (authenticates() && find_node(options_.nodes, comes.node) == nullptr)
-      return to_text(refused_for(hello_refusal::not_added, comes.node.value, 0));
+      return to_text(
+          adapters::refused_for(adapters::hello_refusal::not_added, comes.node.value, 0));
     if (comes.at.host == "0.0.0.0" || comes.at.host == "::")
       return "its address must be reachable from the other nodes";
     if (auto const* const old = members().who.find(replaces); old != nullptr && old->retiring) {
@@ -375,7 +382,7 @@ class reconfiguration {
     if (why_not.empty()) asks_to_join_ = false;
     if (!asks_to_join_ || why_not == refused_for_) return;
     refused_for_ = why_not;
-    reports_.warn("cannot join: " + printable(why_not, 256));
+    reports_.warn("cannot join: " + adapters::printable(why_not, 256));
   }
   void handle_check_member(node_id from) {
     if (members().who.find(from) != nullptr || replica_.core().commit() < members().at.index)
@@ -418,7 +425,7 @@ class reconfiguration {
   Transport& transport_;
   any_log& log_;
   node_reports const& reports_;
-  detail::member_table const* table_ = nullptr;
+  runtime::member_table const* table_ = nullptr;
   std::string read_;                  // the last list of nodes in the log
   node_list wanted_;                  // that list
   std::optional<refusal> stuck_by_;   // why the change to it does not begin
@@ -436,6 +443,6 @@ class reconfiguration {
   unsigned transfers_ = 0;  // to it, in vain
 };
 
-}  // namespace synod::inline SYNOD_ABI::adapters
+}  // namespace synod::inline SYNOD_ABI::runtime
 
 #include "synod/base/detail/restore_macros.inc"

@@ -25,7 +25,7 @@
 #include "synod/runtime/plain/replica_host_options.hpp"
 #include "synod/service/detail/recovery_notes.hpp"
 
-namespace synod::inline SYNOD_ABI::adapters::detail {
+namespace synod::inline SYNOD_ABI::runtime {
 
 inline bool is_later_recovery(any_log const& log, std::string_view founders) {
   return synod::detail::recovery_rank(founders) >
@@ -35,8 +35,8 @@ inline bool is_later_recovery(any_log const& log, std::string_view founders) {
 /// Whether the node that gave this response should be in the log's group, but serves a restored or
 /// recovered cluster that replaces it.
 inline bool shows_recovery(any_log const& log, replica_host_options const& options, node_id from,
-                           peer_refusal const& response) {
-  if (response.why != hello_refusal::other_members) return false;
+                           adapters::peer_refusal const& response) {
+  if (response.why != adapters::hello_refusal::other_members) return false;
   // The node that this one has waited for has joined a rival.
   if (is_sole_member(log) && synod::detail::is_recovered(log.note(founders_note).value_or("")))
     return synod::detail::is_recovered(response.expected) && find_node(options.nodes, from);
@@ -48,9 +48,11 @@ class recovery_gate {
  public:
   /// The references outlive the gate. `in_snapshot` is the list of nodes in the loaded state.
   /// `on_conflict` is called if the node must stop, and `on_open` when a closed gate opens.
-  recovery_gate(alarm_queue& host, peer_options const& links, replica_host_options const& options,
-                any_log& log, std::span<std::byte const> in_snapshot,
-                std::function<void(peer_refusal const&)> on_conflict, std::function<void()> on_open)
+  recovery_gate(alarm_queue& host, adapters::peer_options const& links,
+                replica_host_options const& options, any_log& log,
+                std::span<std::byte const> in_snapshot,
+                std::function<void(adapters::peer_refusal const&)> on_conflict,
+                std::function<void()> on_open)
       : log_(log),
         reports_(options.reports),
         is_impatient_(options.bootstrap == bootstrap_policy::majority),
@@ -62,7 +64,7 @@ class recovery_gate {
     if (!state.empty() && !is_recovered_) log.put_note(synod::detail::awaits_peers_note, "");
     bool const is_founder =
         options.nodes.size() == 1 && !options.joins && is_unused(log) && !is_impatient_;
-    peer_address const& own = find_node(options.nodes, options.self)->at;
+    adapters::peer_address const& own = find_node(options.nodes, options.self)->at;
     is_listening_ = SYNOD_MUTANT(cluster_of_one_serves_at_once, own.port != 0, false) &&
                     (is_recovered_ ? state == synod::detail::never_served : is_founder);
     if (is_listening_) listening_ends_.set(host.now() + listening_period(links));
@@ -85,7 +87,7 @@ class recovery_gate {
       return "recovered: checking that no former member runs" +
              (silent_.empty() ? "" : "; " + silent_);
     }
-    return "recovered as a cluster of one, which waits for node " + list_of(awaited_) +
+    return "recovered as a cluster of one, which waits for node " + adapters::list_of(awaited_) +
            " to join: start each as a joining node with an empty directory, or remove it from this "
            "node's peers";
   }
@@ -94,9 +96,9 @@ class recovery_gate {
     if (probe_) probe_->stop();
   }
   /// A node that has entries of another history has a member at this address.
-  void dialed_by(peer_hello const& hello) {
+  void dialed_by(adapters::peer_hello const& hello) {
     if (is_open_ || !is_recovered_) return;
-    on_conflict_({hello_refusal::other_founders,
+    on_conflict_({adapters::hello_refusal::other_founders,
                   "node " + std::to_string(hello.from.node.value) +
                       " of another history runs, has a member at this address, and may have "
                       "writes that a recovery would lose",
@@ -104,19 +106,19 @@ class recovery_gate {
   }
 
  private:
-  static void erase(node_list& nodes, peer_address const& at) {
+  static void erase(node_list& nodes, adapters::peer_address const& at) {
     for (auto each = nodes.begin(); each != nodes.end();)
       each = each->at == at ? nodes.erase(each) : each + 1;
   }
 
-  void find_targets(replica_host_options const& options, peer_address const& own,
+  void find_targets(replica_host_options const& options, adapters::peer_address const& own,
                     std::span<std::byte const> in_snapshot) {
     std::string former = log_.note(synod::detail::former_nodes_note).value_or("");
     std::string_view const saved{reinterpret_cast<char const*>(in_snapshot.data()),
                                  in_snapshot.size()};
     if (synod::detail::lists_address(saved, to_text(own)))
       synod::detail::merge_node_lists(former, saved);
-    for (peer_location const& each : options.nodes) {
+    for (adapters::peer_location const& each : options.nodes) {
       if (each.node == options.self || SYNOD_MUTANT(recovered_node_ignores_peers, false, true))
         continue;
       awaited_.push_back(each);
@@ -125,14 +127,14 @@ class recovery_gate {
         log_.put_note(incarnation_note(each.node), "");
     }
     has_peers_ = !awaited_.empty();
-    for (peer_location const& each : probe_targets(former)) {
+    for (adapters::peer_location const& each : probe_targets(former)) {
       if (each.at != own && SYNOD_MUTANT(recovered_node_ignores_former_members, true, false))
         unchecked_.push_back(each);
     }
-    for (peer_location const& each : awaited_) erase(unchecked_, each.at);
+    for (adapters::peer_location const& each : awaited_) erase(unchecked_, each.at);
     if (!has_peers_) return;
     // A shorter `peers` at the next start must not hide them.
-    synod::detail::merge_node_lists(former, text_of_peers(awaited_));
+    synod::detail::merge_node_lists(former, adapters::text_of_peers(awaited_));
     (void)write_note(log_, synod::detail::former_nodes_note, former);
   }
   bool is_clear() const noexcept {
@@ -154,7 +156,7 @@ class recovery_gate {
     bool const is_ours =
         synod::detail::is_recovered(other.founders) && log_.note(founders_note) == other.founders;
     if (other.found == state::running && !is_ours) {
-      on_conflict_({hello_refusal::other_founders, danger_of(other), {}});
+      on_conflict_({adapters::hello_refusal::other_founders, danger_of(other), {}});
       return false;
     }
     bool const has_responded = other.found == state::running || other.found == state::joining;
@@ -176,7 +178,7 @@ class recovery_gate {
   reporter const& reports_;
   bool is_impatient_;
   std::string silent_;  // about the last address that accepted a connection and gave no response
-  std::function<void(peer_refusal const&)> on_conflict_;
+  std::function<void(adapters::peer_refusal const&)> on_conflict_;
   std::function<void()> on_open_;
   alarm_queue::alarm listening_ends_;
   node_list awaited_;    // in `peers`, and not known to join
@@ -188,6 +190,6 @@ class recovery_gate {
   bool is_open_ = true;
 };
 
-}  // namespace synod::inline SYNOD_ABI::adapters::detail
+}  // namespace synod::inline SYNOD_ABI::runtime
 
 #include "synod/base/detail/restore_macros.inc"

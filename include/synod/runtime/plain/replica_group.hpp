@@ -33,7 +33,7 @@
 #include "synod/runtime/plain/wide_log.hpp"
 #include "synod/service/service_options.hpp"
 
-namespace synod::inline SYNOD_ABI::adapters::detail {
+namespace synod::inline SYNOD_ABI::runtime {
 
 /// The driver's side of a `replica_group`.
 class group_observer {
@@ -65,22 +65,22 @@ class replica_group {
       group.observer_.on_answer(id, what);
     }
     void happened() noexcept { group.observer_.on_activity(); }
-    void on_final_refusal(peer_refusal const& why) noexcept { group.refused(why); }
+    void on_final_refusal(adapters::peer_refusal const& why) noexcept { group.refused(why); }
   };
 
  public:
   using sessions = machine::sessions<Machine>;
-  using core_type = typename synod::detail::widened<Core>::type;
+  using core_type = typename runtime::widened<Core>::type;
   using member_type = querying_member<Member<sessions, member_events, core_type>,
                                       cluster_member<sessions, member_events, core_type>>;
 
   /// `host` is the member's first argument. It, `calls` and `observer` outlive the group.
   replica_group(auto& host, service_options options, service_tuning tuning,
                 outstanding_calls& calls, group_observer& observer,
-                std::shared_ptr<encryption> tls = {})
+                std::shared_ptr<adapters::encryption> tls = {})
       : options_(fitted_to_memory(std::move(options))),
         tuning_(std::move(tuning)),
-        nodes_(detail::check(options_)),
+        nodes_(runtime::check(options_)),
         calls_(calls),
         observer_(observer),
         node_(host, node_options(std::move(tls)), events_) {
@@ -98,7 +98,7 @@ class replica_group {
     if (!made) refuse("limits", made.error().what);
     sessions::history_access::replay_as_service(*made);
     check_tuning();
-    if (synod::detail::disk_of(*made) && !has_disk())
+    if (runtime::disk_of(*made) && !has_disk())
       refuse("data", "a state machine on disk needs a data directory for its log");
     return std::move(made).value();
   }
@@ -124,16 +124,16 @@ class replica_group {
       inform("requesting to join the cluster");
     }
     std::string const held = members_in(node_.log());
-    if (tells_nodes(node_.log()) || held == list_of(nodes_)) return;
+    if (tells_nodes(node_.log()) || held == adapters::list_of(nodes_)) return;
     if (SYNOD_MUTANT(newcomers_start_once, is_catching_up(), false)) return;
     refuse("peers",
-           "they name nodes " + list_of(nodes_) + "; this node's log has nodes " + held +
+           "they name nodes " + adapters::list_of(nodes_) + "; this node's log has nodes " + held +
                (is_unused(node_.log()) ? ". It has no entries yet: remove its directory"
                                        : ". To change them, call `change_nodes` while it runs"));
   }
   /// Recovers and listens. `serve` is due afterwards.
   void start(sessions initial) {
-    memory_plan plan{synod::detail::disk_of(initial) ? 0 : options_.memory_bytes};
+    memory_plan plan{runtime::disk_of(initial) ? 0 : options_.memory_bytes};
     plan.fit("`quota_bytes`", options_.quota_bytes, false, memory_plan::state);
     std::string const last_size = node_.log().note(memory_plan::size_note).value_or("");
     if (auto const held = node_.log().snapshot()) plan.fit_stored(held->bytes, last_size);
@@ -142,7 +142,7 @@ class replica_group {
       inform("loading a snapshot of " + std::to_string(held->bytes >> 20) + " MiB");
     }
     if constexpr (requires { initial.inner().types(); }) {
-      node_.calls = synod::detail::call_catalog{initial.inner().types()};
+      node_.calls = runtime::call_catalog{initial.inner().types()};
       node_.own_calls = &calls_;
       node_.stamps_own_calls = restricts_clients(options_);
       synod::detail::command_scope& scope = sessions::history_access::commands(initial);
@@ -196,7 +196,7 @@ class replica_group {
   /// Why `/readyz` fails; empty if it succeeds.
   std::string unready() const {
     if (tuning_.synod_access != nullptr && tuning_.synod_access->blocks_clients())
-      return lacks_rules_text;
+      return adapters::detail::lacks_rules_text;
     std::string why = node_.group().disk ? node_.group().disk->unready() : "";
     if (why.empty()) why = node_.unready();
     if (!why.empty() || !is_versioned) return why;
@@ -213,7 +213,9 @@ class replica_group {
   char const* log_option() const noexcept { return options_.open_log ? "open_log" : "data"; }
 
  private:
-  bool has_disk() const { return is_directory(options_.data) || options_.open_log; }
+  bool has_disk() const {
+    return adapters::detail::is_directory(options_.data) || options_.open_log;
+  }
 
   /// A typed machine, whose nodes agree on its version.
   static constexpr bool is_versioned = requires(Machine const& state) { state.has_agreed(); };
@@ -221,12 +223,12 @@ class replica_group {
   void inform(std::string_view what) const { observer_.report(report_level::info, what); }
 
   node_id self() const noexcept { return {options_.id}; }
-  replica_host_options node_options(std::shared_ptr<encryption> tls) const {
+  replica_host_options node_options(std::shared_ptr<adapters::encryption> tls) const {
     replica_host_options chosen;
     chosen.cluster = options_.cluster;
     chosen.self = self();
     chosen.nodes = nodes_;
-    chosen.joins = detail::joins(options_);
+    chosen.joins = runtime::joins(options_);
     chosen.bootstrap = options_.bootstrap;
     if (!options_.peer_listen.empty())
       chosen.peer_listen = read_address("peer_listen", options_.peer_listen);
@@ -237,7 +239,7 @@ class replica_group {
     chosen.heartbeat = tuning_.heartbeat;
     if (chosen.heartbeat == duration{})
       chosen.heartbeat = duration{options_.election_timeout.ns / 10};
-    if (tuning_.about.size() <= max_peer_text) chosen.about = tuning_.about;
+    if (tuning_.about.size() <= adapters::max_peer_text) chosen.about = tuning_.about;
     chosen.platform = tuning_.platform;
     chosen.access = tuning_.synod_access;
     chosen.tls = std::move(tls);
@@ -276,7 +278,7 @@ class replica_group {
     if (tuning_.sessions.pool_size == 0) refuse("sessions", "`pool_size` is zero");
     if (tuning_.limits.max_timeout < call_session_timeout)
       refuse("limits", "`max_timeout` is less than a minute");
-    if (tuning_.max_call_bytes > peer_options{}.max_frame_bytes / 2)
+    if (tuning_.max_call_bytes > adapters::peer_options{}.max_frame_bytes / 2)
       refuse("max_call_bytes", "is more than 2 MiB");
     if (!options_.clients.empty() &&
         (window < widest || tuning_.max_call_bytes < call_limits{}.max_call_bytes)) {
@@ -286,12 +288,12 @@ class replica_group {
   /// Whether this node joins, and has not come to the entry that names it.
   bool is_catching_up() const {
     auto const last = node_.log().wide().configuration_before({max_index});
-    return detail::joins(options_) && last &&
+    return runtime::joins(options_) && last &&
            (last->who.find(self()) == nullptr || node_.has_joined());
   }
   /// A new node with another list than a service that runs, or with a number that is taken, stops:
   /// with its majority it might found a second one. So does one on an old copy of its directory.
-  void refused(peer_refusal const& why) {
+  void refused(adapters::peer_refusal const& why) {
     if (std::exchange(has_failed_, true)) return;
     service_error const failure = fence_error(why, !is_unused(node_.log()));
     observer_.on_failure(failure.what(), failure.kind);
@@ -308,7 +310,7 @@ class replica_group {
   node_id awaited_member() const noexcept {
     if constexpr (is_versioned) {
       if (!awaits_schema()) return {};
-      for (peer_location const& member : node_.nodes()) {
+      for (adapters::peer_location const& member : node_.nodes()) {
         bool has_announced = member.node == self();
         for (auto const& each : state().inner().agreed().heard)
           has_announced |= each.node == member.node && synod::detail::schema_of(each.known);
@@ -340,7 +342,7 @@ class replica_group {
 
   service_options options_;
   service_tuning tuning_;
-  std::vector<peer_location> nodes_;
+  std::vector<adapters::peer_location> nodes_;
   outstanding_calls& calls_;
   group_observer& observer_;
   std::optional<rejection_ledger> rejections_;  // of a typed machine
@@ -353,6 +355,6 @@ class replica_group {
   node_id reported_as_awaited_;
 };
 
-}  // namespace synod::inline SYNOD_ABI::adapters::detail
+}  // namespace synod::inline SYNOD_ABI::runtime
 
 #include "synod/base/detail/restore_macros.inc"

@@ -15,7 +15,7 @@
 #include "synod/machine/detail/schema_mismatch.hpp"
 #include "synod/reflect/decode.hpp"
 
-namespace synod::inline SYNOD_ABI::detail {
+namespace synod::inline SYNOD_ABI::runtime {
 
 /// The versions that are in force in a `typed_machine`, as bytes: its own, then those of its parts.
 std::vector<std::byte> required_versions(auto const& typed) {
@@ -30,25 +30,25 @@ std::vector<std::byte> required_versions(auto const& typed) {
 /// cannot be read is left to the log, which halts it in any case.
 error check_required_versions(auto const& typed, std::span<std::byte const> required) {
   std::vector<machine_version> const known = typed.known_versions();
-  byte_reader from{required};
+  detail::byte_reader from{required};
   for (std::size_t n = 0;; ++n) {
     machine_version in_force;
     if (!from.get(in_force)) return {};
     machine_version const own = n < known.size() ? known[n] : machine_version{};
     if (own.agrees_with(in_force) && own.covers(in_force)) continue;
-    program_types types;
+    detail::program_types types;
     if constexpr (requires { typed.types(); }) types = typed.types();
     return {
         errc::unknown,
-        kept_text(
+        detail::kept_text(
             "cannot join: this program's state machine is older than the cluster's, or a different "
             "one" +
-            version_mismatch(own, in_force, types, n) +
+            detail::version_mismatch(own, in_force, types, n) +
             ". Start this node with the program that the others run"),
         n};
   }
 }
 
-}  // namespace synod::inline SYNOD_ABI::detail
+}  // namespace synod::inline SYNOD_ABI::runtime
 
 #include "synod/base/detail/restore_macros.inc"

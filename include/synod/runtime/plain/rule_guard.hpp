@@ -21,7 +21,7 @@
 #include "synod/base/mutant.hpp"
 #include "synod/runtime/node/node_notes.hpp"
 
-namespace synod::inline SYNOD_ABI::adapters::detail {
+namespace synod::inline SYNOD_ABI::runtime {
 
 /// Hashes of a quorum rule. Those of the majority are 0.
 struct quorum_summary {
@@ -32,7 +32,7 @@ struct quorum_summary {
   std::vector<node_id> voters = {};  ///< ascending
 
   bool is_valid() const {
-    return voters.size() <= max_service_nodes &&
+    return voters.size() <= adapters::max_service_nodes &&
            std::adjacent_find(voters.begin(), voters.end(),
                               [](node_id a, node_id b) { return !(a < b); }) == voters.end();
   }
@@ -99,7 +99,7 @@ class rule_guard {
     return "the quorum rule has changed since this node's last start, and two rules could elect "
            "two "
            "leaders. Restart node " +
-           list_of(nodes) + " with the new rule too, or this node with the previous one";
+           adapters::list_of(nodes) + " with the new rule too, or this node with the previous one";
   }
   /// A peer with a matching rule has connected.
   void confirm(node_id peer) {
@@ -141,6 +141,6 @@ class rule_guard {
   std::optional<std::vector<node_id>> noted_voters_;
 };
 
-}  // namespace synod::inline SYNOD_ABI::adapters::detail
+}  // namespace synod::inline SYNOD_ABI::runtime
 
 #include "synod/base/detail/restore_macros.inc"

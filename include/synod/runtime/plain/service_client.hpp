@@ -24,17 +24,17 @@
 #include "synod/runtime/plain/client_table.hpp"
 #include "synod/runtime/wire/frame_lanes.hpp"
 
-namespace synod::inline SYNOD_ABI::adapters::detail {
+namespace synod::inline SYNOD_ABI::runtime {
 
 /// If nothing is answered for `answer_timeout`, or the connection breaks, it dials the next server
 /// and repeats what was in flight. While a node holds queries, health checks count as answers.
 class service_client final : public remote_client {
  public:
   struct setup {
-    std::vector<peer_address> servers;  ///< not empty
+    std::vector<adapters::peer_address> servers;  ///< not empty
     std::string cluster;
     client_calls calls;
-    encryption* tls = nullptr;
+    adapters::encryption* tls = nullptr;
     std::function<void(std::string_view)> events;
     std::function<void()> on_activity;  ///< `serve` is due
     /// If set, it is called when the service turns out to be sharded.
@@ -50,7 +50,7 @@ class service_client final : public remote_client {
         on_activity_(std::move(chosen.on_activity)) {
     on_sharded_ = std::move(chosen.on_sharded);
     if (on_sharded_) hello_.from.agrees_by = any_protocol;
-    for (peer_address const& at : chosen.servers) server_at(at);
+    for (adapters::peer_address const& at : chosen.servers) server_at(at);
     current_ = {1 + host.driver().random_bits() % servers()};
     hello_.from.process = catalog_.hash();
     hello_.from.cluster = chosen.cluster;
@@ -183,7 +183,7 @@ class service_client final : public remote_client {
     }
     error const unexpected{errc::bad_input, "frame: unexpected kind", 0};
     if (kind != frame_kind::forwarded || !is_open) return unexpected;
-    auto const in = read_forwarded(body);
+    auto const in = adapters::read_forwarded(body);
     if (!in) return in.error();
     forwarded_request const& what = in->what;
     if (what.type != forwarded_type::answer) return unexpected;
@@ -201,10 +201,10 @@ class service_client final : public remote_client {
     }
     return std::nullopt;
   }
-  rejection explain(peer_refusal const& why) const override {
-    if (on_sharded_ && why.why == hello_refusal::another_agreement) return {{}, {}, true};
+  rejection explain(adapters::peer_refusal const& why) const override {
+    if (on_sharded_ && why.why == adapters::hello_refusal::another_agreement) return {{}, {}, true};
     if (!is_client_limit(why)) return {"it refuses: " + to_text(why)};
-    return {"it refuses: " + printable(why.found), call_status::too_many_clients};
+    return {"it refuses: " + adapters::printable(why.found), call_status::too_many_clients};
   }
   void on_lost(node_id server, std::optional<call_status> status) override {
     if (link() == nullptr) calls_.set_connection_rejected(status.has_value());
@@ -220,7 +220,7 @@ class service_client final : public remote_client {
 
   outstanding_calls& calls_;
   std::function<void()> on_activity_;
-  peer_hello hello_;
+  adapters::peer_hello hello_;
   std::vector<std::byte> behind_hello_;
   std::map<std::uint64_t, std::vector<std::byte>> after_barrier_;  // queries, by their tickets
   node_id current_;
@@ -235,6 +235,6 @@ class service_client final : public remote_client {
   alarm_queue::alarm timeout_{host_, [this] { on_timeout(); }};
 };
 
-}  // namespace synod::inline SYNOD_ABI::adapters::detail
+}  // namespace synod::inline SYNOD_ABI::runtime
 
 #include "synod/base/detail/restore_macros.inc"

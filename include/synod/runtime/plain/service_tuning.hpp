@@ -22,20 +22,20 @@ namespace synod::inline SYNOD_ABI {
 /// What a program may choose beside `service_options`.
 struct service_tuning {
   /// Bytes that stand around a call in a message at most: its session, and the time.
-  static constexpr std::size_t overhead = outstanding_calls::proposal_overhead + 64;
+  static constexpr std::size_t overhead = runtime::outstanding_calls::proposal_overhead + 64;
 
   /// For a new cluster; afterwards the log has them, and `set_limit` changes them.
   machine::session_limits limits = {.max_sessions = machine::detail::largest_max_sessions,
                                     .max_outstanding = machine::session_client::max_window,
                                     .max_reply_bytes = std::uint32_t{1} << 20};
-  session_use sessions = {};
-  std::size_t max_call_bytes = adapters::call_limits{}.max_call_bytes;  ///< the same on all nodes
-  std::size_t max_waiting_bytes = adapters::call_limits{}.max_waiting_bytes;
+  runtime::session_use sessions = {};
+  std::size_t max_call_bytes = runtime::call_limits{}.max_call_bytes;  ///< the same on all nodes
+  std::size_t max_waiting_bytes = runtime::call_limits{}.max_waiting_bytes;
   any_duration heartbeat = {};               ///< of a leader; 0: a tenth of the election time-out
   any_duration answer_timeout = seconds(2);  ///< as of `replica_options`
   std::uint64_t keep_entries = 10'000;       ///< as of `replica_options`
   std::string about = {};                    ///< for `service_node::about` of the others
-  adapters::reporter reports = {};           ///< instead of `events`, which knows no levels
+  runtime::reporter reports = {};            ///< instead of `events`, which knows no levels
   std::function<std::string()> more_metrics = {};  ///< lines at the end of `/metrics`
   std::uint64_t catch_up_bytes = 0;                ///< as of `replica_options`
   bool broadcasts_commits = false;                 ///< as of `replica_options`
@@ -45,7 +45,7 @@ struct service_tuning {
   /// platforms reject each other. At most 24 characters. Empty: any.
   std::string platform = {};
   /// For synod's own programs. It outlives the service.
-  adapters::detail::access_requirement* synod_access = nullptr;
+  runtime::access_requirement* synod_access = nullptr;
 };
 
 }  // namespace synod::inline SYNOD_ABI

@@ -21,7 +21,7 @@
 #include "synod/runtime/plain/history_watch.hpp"
 #include "synod/service/any_log.hpp"
 
-namespace synod::inline SYNOD_ABI::adapters::detail {
+namespace synod::inline SYNOD_ABI::runtime {
 
 /// A friend of `Member`, the `cluster_member` that has the peers and the owner.
 template <class Member, class Core, class Machine>
@@ -156,6 +156,6 @@ class sole_group final : public hosted_group<sole_group<Member, Core, Machine>, 
   std::uint64_t syncs_at_base_ = 0;
 };
 
-}  // namespace synod::inline SYNOD_ABI::adapters::detail
+}  // namespace synod::inline SYNOD_ABI::runtime
 
 #include "synod/base/detail/restore_macros.inc"

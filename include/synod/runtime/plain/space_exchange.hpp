@@ -13,7 +13,7 @@
 #include "synod/runtime/calls/call_limits.hpp"
 #include "synod/runtime/node/space_rules.hpp"
 
-namespace synod::inline SYNOD_ABI::adapters::detail {
+namespace synod::inline SYNOD_ABI::runtime {
 
 class space_exchange {
  public:
@@ -54,6 +54,6 @@ class space_exchange {
   instant due_;
 };
 
-}  // namespace synod::inline SYNOD_ABI::adapters::detail
+}  // namespace synod::inline SYNOD_ABI::runtime
 
 #include "synod/base/detail/restore_macros.inc"

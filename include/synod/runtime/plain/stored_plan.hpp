@@ -18,7 +18,7 @@
 #include "synod/service/detail/service_error.hpp"
 #include "synod/service/go_on_alone.hpp"
 
-namespace synod::inline SYNOD_ABI::adapters::detail {
+namespace synod::inline SYNOD_ABI::runtime {
 
 /// The `pending_plan_note`: these members in decimal, separated by spaces.
 struct stored_plan {
@@ -43,7 +43,8 @@ inline std::optional<stored_plan> parse_stored_plan(std::string_view text) {
 
 /// Call it before a node starts on a log with a pending plan. Returns why it must not start. After
 /// a crash, it starts over.
-inline std::optional<std::string> execute_stored_plan(any_log& log, peer_location const& self,
+inline std::optional<std::string> execute_stored_plan(any_log& log,
+                                                      adapters::peer_location const& self,
                                                       std::uint64_t entropy) {
   auto const plan = parse_stored_plan(log.note(synod::detail::pending_plan_note).value_or(""));
   if (!plan) return "the stored recovery plan is unreadable; apply it again";
@@ -70,6 +71,6 @@ inline std::optional<std::string> execute_stored_plan(any_log& log, peer_locatio
   return std::string{"the recovery has failed: "} + failed.what + " " + log.last_error();
 }
 
-}  // namespace synod::inline SYNOD_ABI::adapters::detail
+}  // namespace synod::inline SYNOD_ABI::runtime
 
 #include "synod/base/detail/restore_macros.inc"

@@ -17,7 +17,7 @@
 #include "synod/runtime/plain/stored_plan.hpp"
 #include "synod/runtime/plain/survivor_plan.hpp"
 
-namespace synod::inline SYNOD_ABI::adapters::detail {
+namespace synod::inline SYNOD_ABI::runtime {
 
 /// Repeating an operation is safe, also after an interruption. None changes an entry.
 class survivor_log {
@@ -118,6 +118,6 @@ class survivor_log {
   node_id self_;
 };
 
-}  // namespace synod::inline SYNOD_ABI::adapters::detail
+}  // namespace synod::inline SYNOD_ABI::runtime
 
 #include "synod/base/detail/restore_macros.inc"

@@ -22,7 +22,7 @@
 #include "synod/service/detail/recovery_notes.hpp"
 #include "synod/service/detail/service_error.hpp"
 
-namespace synod::inline SYNOD_ABI::adapters::detail {
+namespace synod::inline SYNOD_ABI::runtime {
 
 /// The last entry that a log has of one term.
 struct term_end {
@@ -31,7 +31,7 @@ struct term_end {
 };
 
 struct survivor_report {
-  static constexpr std::uint32_t format = synod::detail::plain_recovery_format;
+  static constexpr std::uint32_t format = runtime::plain_recovery_format;
   static constexpr bool is_plan = false;
 
   std::string cluster;
@@ -62,12 +62,12 @@ struct survivor_report {
   std::uint64_t fingerprint() const {
     std::vector<std::byte> all;
     machine::detail::append(all, node, disk, term, last().term, last().index);
-    return synod::detail::record_hash(all);
+    return runtime::record_hash(all);
   }
 };
 
 struct survivor_plan {
-  static constexpr std::uint32_t format = synod::detail::plain_recovery_format;
+  static constexpr std::uint32_t format = runtime::plain_recovery_format;
   static constexpr bool is_plan = true;
 
   std::string cluster;
@@ -79,9 +79,7 @@ struct survivor_plan {
   std::string addresses;      ///< all that any survivor knows
   bool has_majority = false;  ///< the survivors with data are most of the members
 
-  std::uint64_t id() const {
-    return synod::detail::record_hash(synod::detail::to_recovery_file(*this));
-  }
+  std::uint64_t id() const { return runtime::record_hash(runtime::to_recovery_file(*this)); }
 };
 
 inline bool is_valid(survivor_report const& report) {
@@ -181,7 +179,7 @@ class survivor_planner {
     }
     for (node_id const each : keeper_->members) {
       if (reports_.contains(each) || plan.lost.contains(each)) continue;
-      peer_location const* const known = find_node(addresses, each);
+      adapters::peer_location const* const known = find_node(addresses, each);
       return service_error{"there is no report of " + name(each) +
                            (known != nullptr ? " (" + to_text(known->at) + ")" : "") +
                            ", which may have acknowledged later writes; collect one, or name it "
@@ -194,6 +192,6 @@ class survivor_planner {
   survivor_report const* keeper_ = nullptr;
 };
 
-}  // namespace synod::inline SYNOD_ABI::adapters::detail
+}  // namespace synod::inline SYNOD_ABI::runtime
 
 #include "synod/base/detail/restore_macros.inc"

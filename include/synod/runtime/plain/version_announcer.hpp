@@ -18,7 +18,7 @@
 #include "synod/runtime/calls/outstanding_calls.hpp"
 #include "synod/runtime/plain/protocol_agreement.hpp"
 
-namespace synod::inline SYNOD_ABI {
+namespace synod::inline SYNOD_ABI::runtime {
 
 /// Tells the log what the program of one node knows of its machine (machine/agreed_version.hpp).
 ///
@@ -38,7 +38,7 @@ class version_announcer {
   std::vector<std::byte> due(auto const& core, auto const& typed, auto const& listed,
                              outstanding_calls& calls, instant now) {
     auto const announce = [&] {
-      std::vector<node_id> nodes = detail::readers_of_log(self_, core, listed);
+      std::vector<node_id> nodes = runtime::readers_of_log(self_, core, listed);
       if (SYNOD_MUTANT(any_node_raises_version, true, false)) nodes.emplace_back();
       auto const bytes = typed.announcement(self_, std::move(nodes));
       calls.add_first(machine::session_direct{bytes});
@@ -69,7 +69,7 @@ class version_announcer {
       announce();
     if (now < raises_next_ || !core.leadership().leads) return {};
 
-    std::vector<node_id> nodes = detail::readers_of_log(self_, core, listed);
+    std::vector<node_id> nodes = runtime::readers_of_log(self_, core, listed);
     auto const would_stay = [&](agreed_version const& agreed, machine_version const& known) {
       agreed_version then = agreed;
       then.hear({{self_, known}, nodes}, typed.agreed().heard.empty());
@@ -94,6 +94,6 @@ class version_announcer {
   bool is_announced_ = false;
 };
 
-}  // namespace synod::inline SYNOD_ABI
+}  // namespace synod::inline SYNOD_ABI::runtime
 
 #include "synod/base/detail/restore_macros.inc"

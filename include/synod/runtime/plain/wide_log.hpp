@@ -22,7 +22,7 @@
 #include "synod/raft/message.hpp"
 #include "synod/service/any_log.hpp"
 
-namespace synod::inline SYNOD_ABI::detail {
+namespace synod::inline SYNOD_ABI::runtime {
 
 /// An `any_log` whose types have the largest capacity.
 class wide_log : public any_log {
@@ -32,19 +32,21 @@ class wide_log : public any_log {
   wide_log() = default;
   explicit wide_log(any_log log) noexcept : any_log(std::move(log)) {}
 
-  result<log_position> bootstrap(wide_membership const& who) { return wide().bootstrap(who); }
+  result<log_position> bootstrap(detail::wide_membership const& who) {
+    return wide().bootstrap(who);
+  }
   result<basic_recovered_log<member_capacity>> recover() { return wide().recover(); }
-  void write(wide_log_batch const& batch, payload entries, write_id id) noexcept {
+  void write(detail::wide_log_batch const& batch, payload entries, write_id id) noexcept {
     wide().write(batch, entries, id);
   }
-  std::optional<wide_configuration> configuration_before(log_index i) const noexcept {
+  std::optional<detail::wide_configuration> configuration_before(log_index i) const noexcept {
     return wide().configuration_before(i);
   }
-  void keep_snapshot(wide_snapshot_info const& info, std::span<std::byte const> bytes,
+  void keep_snapshot(detail::wide_snapshot_info const& info, std::span<std::byte const> bytes,
                      std::uint64_t offset = 0) noexcept {
     wide().keep_snapshot(info, bytes, offset);
   }
-  std::optional<wide_snapshot_info> snapshot() const noexcept { return wide().snapshot(); }
+  std::optional<detail::wide_snapshot_info> snapshot() const noexcept { return wide().snapshot(); }
 };
 
 template <class Config>
@@ -64,6 +66,6 @@ struct widened : std::type_identity<Core> {};
 template <can_widen Config>
 struct widened<raft::core<Config>> : std::type_identity<raft::core<wide_options<Config>>> {};
 
-}  // namespace synod::inline SYNOD_ABI::detail
+}  // namespace synod::inline SYNOD_ABI::runtime
 
 #include "synod/base/detail/restore_macros.inc"

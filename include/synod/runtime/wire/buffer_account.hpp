@@ -10,7 +10,7 @@
 
 #include "synod/base/abi.hpp"
 
-namespace synod::inline SYNOD_ABI::adapters::detail {
+namespace synod::inline SYNOD_ABI::runtime {
 
 /// Large responses to queries are shed first, and asked for again. Connections close only above the
 /// limit.
@@ -26,6 +26,6 @@ struct buffer_account {
   bool is_above(std::uint64_t quarters) const noexcept { return used > limit / 4 * quarters; }
 };
 
-}  // namespace synod::inline SYNOD_ABI::adapters::detail
+}  // namespace synod::inline SYNOD_ABI::runtime
 
 #include "synod/base/detail/restore_macros.inc"

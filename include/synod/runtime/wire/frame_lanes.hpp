@@ -14,7 +14,7 @@
 #include "synod/replica/forwarded_request.hpp"
 #include "synod/runtime/wire/link_lanes.hpp"
 
-namespace synod::inline SYNOD_ABI::adapters::detail {
+namespace synod::inline SYNOD_ABI::runtime {
 
 /// An empty append stays behind the entries, or the follower would reject it. A follower that hears
 /// none gets a `confirm`. Other message types than Raft's, Paxos's and Zab's keep their order.
@@ -53,6 +53,6 @@ bool send_request(auto& link, unsigned share, forwarded_request const& what,
          link.send_in(lane_of(what), share, frame_kind::forwarded, bytes, what);
 }
 
-}  // namespace synod::inline SYNOD_ABI::adapters::detail
+}  // namespace synod::inline SYNOD_ABI::runtime
 
 #include "synod/base/detail/restore_macros.inc"

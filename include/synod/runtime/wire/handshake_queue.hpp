@@ -13,7 +13,7 @@
 #include "synod/base/mutant.hpp"
 #include "synod/base/time.hpp"
 
-namespace synod::inline SYNOD_ABI::adapters::detail {
+namespace synod::inline SYNOD_ABI::runtime {
 
 /// Handshakes that have begun go first. Of the others, the newest does: the oldest is about to give
 /// up, so in order of arrival a long queue would finish none.
@@ -67,6 +67,6 @@ class handshake_queue {
   unsigned steps_ = 0;
 };
 
-}  // namespace synod::inline SYNOD_ABI::adapters::detail
+}  // namespace synod::inline SYNOD_ABI::runtime
 
 #include "synod/base/detail/restore_macros.inc"

@@ -32,7 +32,7 @@
 #include "synod/wire/byte_buffer.hpp"
 #include "synod/wire/peer_options.hpp"
 
-namespace synod::inline SYNOD_ABI::adapters::detail {
+namespace synod::inline SYNOD_ABI::runtime {
 
 /// Frames of one lane keep their order. The data lanes share the link evenly.
 enum class lane : std::uint8_t { entries, requests, snapshots, control };
@@ -40,7 +40,7 @@ enum class lane : std::uint8_t { entries, requests, snapshots, control };
 /// Appends whole frames to `out`, which is what the connection writes next.
 class link_lanes {
  public:
-  link_lanes(peer_options const& options, byte_buffer& out) noexcept
+  link_lanes(adapters::peer_options const& options, adapters::byte_buffer& out) noexcept
       : options_(options),
         out_(out),
         fragment_bytes_(std::min(options.fragment_bytes, options.max_frame_bytes / 2)),
@@ -85,7 +85,7 @@ class link_lanes {
     if (is_first || (is_paced_ && sent_ - probed_ >= fragment_bytes_)) probe(clock());
   }
   /// Append a frame to it, and call `on_queued`.
-  byte_buffer& queue(lane which) noexcept { return of(which).unsent; }
+  adapters::byte_buffer& queue(lane which) noexcept { return of(which).unsent; }
   void on_queued(lane which, instant now) {
     data_lane& one = of(which);
     std::uint64_t const end = one.sent + one.unsent.size();
@@ -145,10 +145,10 @@ class link_lanes {
     instant at;
   };
   struct data_lane {
-    byte_buffer unsent;
+    adapters::byte_buffer unsent;
     std::uint64_t sent = 0;
     array_queue<queue_mark> marks;
-    byte_buffer received;  // the beginning of a frame
+    adapters::byte_buffer received;  // the beginning of a frame
   };
   struct sent_probe {
     std::uint64_t number = 0;
@@ -209,7 +209,7 @@ class link_lanes {
     pump(now);
     return std::nullopt;
   }
-  std::optional<error> reassemble(byte_buffer& stream, std::span<std::byte const> more,
+  std::optional<error> reassemble(adapters::byte_buffer& stream, std::span<std::byte const> more,
                                   auto const& deliver) {
     std::copy(more.begin(), more.end(), stream.room(more.size()).begin());
     stream.append(more.size());
@@ -226,8 +226,8 @@ class link_lanes {
     return std::nullopt;
   }
 
-  peer_options const& options_;
-  byte_buffer& out_;
+  adapters::peer_options const& options_;
+  adapters::byte_buffer& out_;
   std::size_t fragment_bytes_;
   synod::detail::byte_window window_;
   std::array<data_lane, 3> lanes_;
@@ -244,6 +244,6 @@ class link_lanes {
   bool is_paced_ = false;
 };
 
-}  // namespace synod::inline SYNOD_ABI::adapters::detail
+}  // namespace synod::inline SYNOD_ABI::runtime
 
 #include "synod/base/detail/restore_macros.inc"

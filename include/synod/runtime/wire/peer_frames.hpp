@@ -34,7 +34,7 @@
 #include "synod/wire/byte_buffer.hpp"
 #include "synod/wire/peer_hello.hpp"
 
-namespace synod::inline SYNOD_ABI::adapters {
+namespace synod::inline SYNOD_ABI::runtime {
 
 /// The version in the head of the frames: of their own layout. It never changes, so that two
 /// versions of the protocol can tell each other so.
@@ -42,10 +42,8 @@ inline constexpr std::uint32_t peer_frame_version = 1;
 /// The longest payload of a frame before both sides know each other.
 inline constexpr std::size_t max_hello_bytes = 512;
 
-namespace detail {
 /// A cluster with more than 7 initial members, which all know protocol 9, sends longer ones.
 inline constexpr std::size_t max_received_hello_bytes = max_hello_bytes + std::size_t{16} * 9;
-}  // namespace detail
 
 enum class frame_kind : std::uint8_t {
   hello = 1,
@@ -113,12 +111,10 @@ inline result<scanned_frame> scan_frame(std::span<std::byte const> bytes,
   return found;
 }
 
-namespace detail {
-
 /// What is said before both sides know each other's versions.
 template <class Value>
 inline constexpr bool is_said_first =
-    std::same_as<Value, peer_hello> || std::same_as<Value, peer_refusal>;
+    std::same_as<Value, adapters::peer_hello> || std::same_as<Value, adapters::peer_refusal>;
 
 template <class Value>
 std::size_t size_in_frame(Value const& value) noexcept {
@@ -135,24 +131,21 @@ void put_in_frame(synod::detail::byte_writer& to, Value const& value) noexcept {
     synod::detail::put_open(to, value);
 }
 
-}  // namespace detail
-
 /// Bytes of a frame of these values and so many bytes behind them.
 template <reflected... Values>
 std::size_t peer_frame_bytes(std::size_t tail, Values const&... values) noexcept {
-  return frame_body_offset + (std::size_t{0} + ... + detail::size_in_frame(values)) + tail;
+  return frame_body_offset + (std::size_t{0} + ... + runtime::size_in_frame(values)) + tail;
 }
 
-namespace detail {
 /// Appends a frame whose header is not written yet, and returns it.
 template <class... Values>
-std::span<std::byte> append_unsealed(byte_buffer& out, frame_kind kind,
+std::span<std::byte> append_unsealed(adapters::byte_buffer& out, frame_kind kind,
                                      std::span<std::byte const> tail, Values const&... values) {
   std::size_t const size = peer_frame_bytes(tail.size(), values...);
   std::span<std::byte> const frame = out.room(size).first(size);
   synod::detail::byte_writer writer{frame.data() + frame_overhead};
   writer.put(static_cast<std::uint8_t>(kind));
-  (detail::put_in_frame(writer, values), ...);
+  (runtime::put_in_frame(writer, values), ...);
   if (!tail.empty()) std::memcpy(frame.data() + (size - tail.size()), tail.data(), tail.size());
   out.append(size);
   return frame;
@@ -160,13 +153,12 @@ std::span<std::byte> append_unsealed(byte_buffer& out, frame_kind kind,
 inline void seal(std::span<std::byte> frame) noexcept {
   (void)seal_frame(peer_frame_version, frame.size() - frame_overhead, frame);
 }
-}  // namespace detail
 
 /// Appends a frame: the values by the codec, then `tail` as it is, which is copied once.
 template <reflected... Values>
-void append_frame(byte_buffer& out, frame_kind kind, std::span<std::byte const> tail,
+void append_frame(adapters::byte_buffer& out, frame_kind kind, std::span<std::byte const> tail,
                   Values const&... values) {
-  detail::seal(detail::append_unsealed(out, kind, tail, values...));
+  runtime::seal(runtime::append_unsealed(out, kind, tail, values...));
 }
 
 /// A message as it arrived; the payload refers to the bytes.
@@ -202,10 +194,14 @@ result<incoming_message<Message>> read_message(std::span<std::byte const> body) 
   return in;
 }
 
+}  // namespace synod::inline SYNOD_ABI::runtime
+
+namespace synod::inline SYNOD_ABI::adapters {
+
 /// Errors: as of `decode`. The bytes behind a forwarded request are for who takes it to judge.
-inline result<incoming_request> read_forwarded(std::span<std::byte const> body) {
+inline result<runtime::incoming_request> read_forwarded(std::span<std::byte const> body) {
   synod::detail::byte_reader reader{body};
-  incoming_request in;
+  runtime::incoming_request in;
   if (error const wrong = synod::detail::get_open(reader, in.what); wrong.code != errc::ok) {
     return wrong;
   }
@@ -214,3 +210,5 @@ inline result<incoming_request> read_forwarded(std::span<std::byte const> body) 
 }
 
 }  // namespace synod::inline SYNOD_ABI::adapters
+
+namespace synod::inline SYNOD_ABI::runtime {}  // namespace synod::inline SYNOD_ABI::runtime

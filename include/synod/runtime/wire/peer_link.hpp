@@ -23,7 +23,7 @@
 #include "synod/wire/peer_hello.hpp"
 #include "synod/wire/peer_options.hpp"
 
-namespace synod::inline SYNOD_ABI::adapters::detail {
+namespace synod::inline SYNOD_ABI::runtime {
 
 /// | stage         | this side  | waits for                                  |
 /// |---------------|------------|--------------------------------------------|
@@ -52,9 +52,9 @@ class peer_link {
   peer_link& operator=(peer_link const&) = delete;
 
   link_stage stage;
-  std::optional<node_id> dialled;   ///< whom this side dialled
-  std::optional<peer_hello> hello;  ///< what the other side said
-  std::string address;              ///< of the other side
+  std::optional<node_id> dialled;             ///< whom this side dialled
+  std::optional<adapters::peer_hello> hello;  ///< what the other side said
+  std::string address;                        ///< of the other side
   std::uint16_t port = 0;
   std::vector<std::byte> hello_extension;  ///< the bytes after the other side's hello
   node_id established;               ///< under which `peer_links` keeps it; 0 during the handshake
@@ -173,7 +173,8 @@ class peer_link {
   virtual std::shared_ptr<peer_link> shared() = 0;
 
  protected:
-  peer_link(peer_options const& chosen, link_stage first) : stage(first), options_(chosen) {}
+  peer_link(adapters::peer_options const& chosen, link_stage first)
+      : stage(first), options_(chosen) {}
   ~peer_link() = default;
 
   /// Passes a received frame, or those that it completes, to `deliver(kind, body)`.
@@ -214,8 +215,8 @@ class peer_link {
   virtual void wake() = 0;
   virtual void try_flush() = 0;
 
-  peer_options const& options_;
-  byte_buffer out_;
+  adapters::peer_options const& options_;
+  adapters::byte_buffer out_;
   std::size_t frames_ = 0;  // in `out_`
   buffer_account* account_ = nullptr;
   std::size_t socket_bytes_ = 0;  // the buffers of the derived class
@@ -227,7 +228,7 @@ class peer_link {
   };
 
   template <class... Values>
-  void append(byte_buffer& to, frame_kind kind, std::span<std::byte const> tail,
+  void append(adapters::byte_buffer& to, frame_kind kind, std::span<std::byte const> tail,
               Values const&... values) {
     std::span<std::byte> const frame = append_unsealed(to, kind, tail, values...);
     shared_checksum* const shared = std::exchange(checksum_, nullptr);
@@ -253,6 +254,6 @@ class peer_link {
   bool has_lane_timer_ = false;
 };
 
-}  // namespace synod::inline SYNOD_ABI::adapters::detail
+}  // namespace synod::inline SYNOD_ABI::runtime
 
 #include "synod/base/detail/restore_macros.inc"

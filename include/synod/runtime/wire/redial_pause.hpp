@@ -12,7 +12,7 @@
 #include "synod/base/random.hpp"
 #include "synod/base/time.hpp"
 
-namespace synod::inline SYNOD_ABI::adapters {
+namespace synod::inline SYNOD_ABI::runtime {
 
 /// Each pause is drawn from (half of p, p], where p begins at `least` and doubles up to `longest`:
 /// nodes that lost the same peer together do not all come back together.
@@ -38,6 +38,6 @@ class redial_pause {
   splitmix64 draw_;
 };
 
-}  // namespace synod::inline SYNOD_ABI::adapters
+}  // namespace synod::inline SYNOD_ABI::runtime
 
 #include "synod/base/detail/restore_macros.inc"

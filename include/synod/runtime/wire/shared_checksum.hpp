@@ -12,14 +12,14 @@
 #include "synod/base/abi.hpp"
 #include "synod/runtime/wire/peer_frames.hpp"
 
-namespace synod::inline SYNOD_ABI::adapters::detail {
+namespace synod::inline SYNOD_ABI::runtime {
 
 /// For frames whose fields identify their tail, as those of an append identify its entries.
 /// Receivers verify every frame, so a wrong match would end the connection and deliver nothing.
 class shared_checksum {
  public:
   void seal(std::span<std::byte> frame, std::span<std::byte const> tail) {
-    if (tail.size() < min_bytes) return detail::seal(frame);
+    if (tail.size() < min_bytes) return runtime::seal(frame);
     auto const head = frame.first(frame.size() - tail.size());
     bool const is_same =
         tail.data() == tail_.data() && tail.size() == tail_.size() && head.size() == head_.size() &&
@@ -28,7 +28,7 @@ class shared_checksum {
       std::copy_n(head_.data(), frame_overhead, frame.data());
       return;
     }
-    detail::seal(frame);
+    runtime::seal(frame);
     head_.assign(head.begin(), head.end());
     tail_ = tail;
   }
@@ -40,6 +40,6 @@ class shared_checksum {
   std::span<std::byte const> tail_;  // only compared, never read
 };
 
-}  // namespace synod::inline SYNOD_ABI::adapters::detail
+}  // namespace synod::inline SYNOD_ABI::runtime
 
 #include "synod/base/detail/restore_macros.inc"

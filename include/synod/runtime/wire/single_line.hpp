@@ -10,13 +10,13 @@
 #include "synod/base/abi.hpp"
 #include "synod/base/detail/escape_text.hpp"
 
-namespace synod::inline SYNOD_ABI::adapters::detail {
+namespace synod::inline SYNOD_ABI::runtime {
 
 /// Writes controls and invalid UTF-8 in hexadecimal. Applying it twice changes nothing more.
 inline std::string single_line(std::string_view text) {
   return synod::detail::escape_controls(text, synod::detail::escape_style::plain);
 }
 
-}  // namespace synod::inline SYNOD_ABI::adapters::detail
+}  // namespace synod::inline SYNOD_ABI::runtime
 
 #include "synod/base/detail/restore_macros.inc"

@@ -14,6 +14,10 @@
 #include "synod/machine/typed_machine.hpp"
 #include "synod/service/call_type.hpp"
 
+namespace synod::inline SYNOD_ABI::runtime {
+class any_typed_machine;
+}  // namespace synod::inline SYNOD_ABI::runtime
+
 namespace synod::inline SYNOD_ABI::detail {
 
 /// A byte-level machine that is not `queryable` is checked as what it was meant to be.
@@ -54,11 +58,9 @@ program_types described_calls() {
   return describe_program<Machine, false>();
 }
 
-class any_typed_machine;
-
 /// Defined in any_typed_machine.hpp, which clients do not need.
 template <class Machine>
-any_typed_machine erase_type(std::type_identity_t<Machine>&& initial);
+runtime::any_typed_machine erase_type(std::type_identity_t<Machine>&& initial);
 
 }  // namespace synod::inline SYNOD_ABI::detail
 

@@ -47,6 +47,9 @@ inline std::optional<std::string> error_text(maybe_error const& failed) {
 namespace adapters::detail {
 using synod::detail::maybe_error;
 }
+namespace runtime {
+using synod::detail::maybe_error;
+}
 
 }  // namespace synod::inline SYNOD_ABI
 

@@ -108,7 +108,7 @@ class checked_database {
   record_list records() { return begin_scan(freeze(), false), scanned(); }
 
  private:
-  disk_host& host() const noexcept { return disk_host::of(machine_); }
+  runtime::disk_host& host() const noexcept { return runtime::disk_host::of(machine_); }
   disk_machine& database() const noexcept { return host().database.machine(); }
 
   /// The action owns what it uses, since it may outlive this call.
@@ -127,7 +127,7 @@ class checked_database {
   }
 
   duration patience_;
-  any_typed_machine machine_;
+  runtime::any_typed_machine machine_;
   bool is_open_ = false;
   std::vector<std::byte> buffer_ = std::vector<std::byte>(std::size_t{1} << 20);
   std::size_t size_ = 0;

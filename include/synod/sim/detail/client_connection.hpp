@@ -76,7 +76,7 @@ class client_connection {
     finished.pop();
   }
 
-  outstanding_calls calls_;
+  runtime::outstanding_calls calls_;
   send_buffer out_;
   std::optional<call_status> status_;
   std::vector<std::byte> response_;

@@ -112,35 +112,35 @@ struct machine_in_argument<database_opener<Machine>> {
   using type = Machine;
 };
 template <class Machine, std::same_as<Machine> Opened>
-any_typed_machine erase_type(database_opener<Opened> const& database) {
+runtime::any_typed_machine erase_type(database_opener<Opened> const& database) {
   return database.erase();
 }
 
 /// For a machine that this thread uses, without a node.
-inline any_typed_machine opened_here(any_typed_machine machine) {
+inline runtime::any_typed_machine opened_here(runtime::any_typed_machine machine) {
   if (machine.disk() == nullptr) return machine;
-  guarded_database& database = disk_host::of(machine).database;
+  runtime::guarded_database& database = runtime::disk_host::of(machine).database;
   database.open();
   if (database.has_failed()) throw std::runtime_error(database.failure().what);
   return machine;
 }
 /// What a node does for such a machine after each entry.
-inline void finish_entry(any_typed_machine const& machine) {
+inline void finish_entry(runtime::any_typed_machine const& machine) {
   if (machine.disk() == nullptr) return;
-  guarded_database& database = disk_host::of(machine).database;
+  runtime::guarded_database& database = runtime::disk_host::of(machine).database;
   while (database.migration && !database.has_failed()) {
     database.migrate();
     database.attempt("commit", [&] { database.machine().commit("migration"); });
   }
-  disk_outcome unused;
-  disk_holder::of(machine).record_state(unused);
+  runtime::disk_outcome unused;
+  runtime::disk_holder::of(machine).record_state(unused);
 }
 
 /// A machine under test, without its type.
 struct machine_subject {
   using response = std::optional<std::vector<std::byte>>;  ///< empty: the query blocks
 
-  std::function<any_typed_machine(std::string const& directory)> open;
+  std::function<runtime::any_typed_machine(std::string const& directory)> open;
   std::function<sim_call(splitmix64&)> draw;
   std::function<std::string(sim_call const&, response const&)> text;
 

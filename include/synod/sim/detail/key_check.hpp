@@ -24,7 +24,7 @@
 #include "synod/runtime/wire/single_line.hpp"
 #include "synod/service/service_options.hpp"
 
-namespace synod::inline SYNOD_ABI::detail::sharding {
+namespace synod::inline SYNOD_ABI::runtime::sharding {
 
 class key_check final : public call_observer {
  public:
@@ -56,7 +56,7 @@ class key_check final : public call_observer {
   };
 
   static std::string text_of(issued_call const& one) {
-    return std::string{one.type} + " with the key '" + adapters::detail::single_line(one.key) + "'";
+    return std::string{one.type} + " with the key '" + runtime::single_line(one.key) + "'";
   }
   std::vector<std::byte> run(any_typed_machine& model, std::size_t place) {
     issued_call const& one = history_[place];
@@ -87,6 +87,6 @@ class key_check final : public call_observer {
   std::vector<std::byte> response_ = std::vector<std::byte>(std::size_t{1} << 20);
 };
 
-}  // namespace synod::inline SYNOD_ABI::detail::sharding
+}  // namespace synod::inline SYNOD_ABI::runtime::sharding
 
 #include "synod/base/detail/restore_macros.inc"

@@ -24,8 +24,8 @@
 
 namespace synod::inline SYNOD_ABI::detail::node_sim {
 
-using adapters::frame_kind;
-using adapters::detail::link_stage;
+using runtime::frame_kind;
+using runtime::link_stage;
 
 /// Hosts are numbered from 1. The last digit of a port is its host.
 inline constexpr std::size_t max_hosts = 8;
@@ -36,7 +36,7 @@ struct tapped_frame {
   member_run& from;
   member_run& to;
   std::uint64_t stamp;  ///< of the sender, when the frame left
-  frame_kind kind;
+  runtime::frame_kind kind;
   std::span<std::byte const> body;
 };
 
@@ -87,28 +87,30 @@ class network {
   /// Later connections to `from` reach `to`, as after a change in DNS.
   void redirect(std::uint16_t from, std::uint16_t to) { redirects_[from] = to; }
 
-  class link final : public adapters::detail::peer_link {
+  class link final : public runtime::peer_link {
    public:
-    link(endpoint& owner, link_stage first)
-        : peer_link(owner.options_, first), owner_(owner), world_(owner.net_.world_) {
+    link(endpoint& owner, runtime::link_stage first)
+        : runtime::peer_link(owner.options_, first), owner_(owner), world_(owner.net_.world_) {
       watch(options_.hello_timeout);
     }
 
     void open() override {
-      stage = link_stage::open;
+      stage = runtime::link_stage::open;
       heard_ = world_.now();
       watch(options_.keep_alive);
     }
     void end_gently() override {
-      stage = link_stage::refused;
+      stage = runtime::link_stage::refused;
       watch(options_.hello_timeout);
     }
     void close() override {
-      if (std::exchange(stage, link_stage::closed) == link_stage::closed) return;
+      if (std::exchange(stage, runtime::link_stage::closed) == runtime::link_stage::closed) return;
       out_.release();
       transmit();
     }
-    std::shared_ptr<peer_link> shared() override { return {std::shared_ptr<void>{}, this}; }
+    std::shared_ptr<runtime::peer_link> shared() override {
+      return {std::shared_ptr<void>{}, this};
+    }
     std::vector<std::string> names() const override { return {"client"}; }
 
    private:
@@ -143,13 +145,13 @@ class network {
       world_.after(delay, [this] { resume_lanes(); });
     }
     void try_flush() override {
-      if (stage != link_stage::closed && !out_.empty()) transmit();
+      if (stage != runtime::link_stage::closed && !out_.empty()) transmit();
     }
     void transmit() {
       instant const due = world_.now() + path().delay + world_.up_to(owner_.net_.latency_);
       // A slow route delivers a long write frame by frame.
       while (due < path().slow_until && out_.size() > 4096) {
-        auto const first = adapters::scan_frame(out_.bytes(), options_.max_frame_bytes);
+        auto const first = runtime::scan_frame(out_.bytes(), options_.max_frame_bytes);
         if (!first || first->size == out_.size()) break;
         adapters::byte_buffer one;
         std::copy_n(out_.bytes().begin(), first->size, one.room(first->size).begin());
@@ -172,7 +174,7 @@ class network {
       in_flight_.push_back({due, std::move(frames)});
     }
     void deliver() {
-      if (other_->stage == link_stage::closed) return in_flight_.clear();
+      if (other_->stage == runtime::link_stage::closed) return in_flight_.clear();
       if (world_.now() < path().cut_until)
         return world_.after(milliseconds(200), [this] { deliver(); });
       if (other_->owner_.is_busy())
@@ -186,20 +188,21 @@ class network {
       if (arrived.frames.empty()) return end("closed by the other side");
       heard_ = world_.now();
       auto bytes = arrived.frames.bytes();
-      while (!bytes.empty() && stage != link_stage::closed && stage != link_stage::refused) {
-        auto const found =
-            adapters::scan_frame(bytes, stage == link_stage::open ? options_.max_frame_bytes
-                                                                  : adapters::max_hello_bytes);
+      while (!bytes.empty() && stage != runtime::link_stage::closed &&
+             stage != runtime::link_stage::refused) {
+        auto const found = runtime::scan_frame(bytes, stage == runtime::link_stage::open
+                                                          ? options_.max_frame_bytes
+                                                          : runtime::max_hello_bytes);
         if (!found || found->size == 0) return world_.fail("wire: an unreadable frame");
         std::uint64_t const stamp = other_->take_stamp(found->size);
-        auto const deliver = [&](frame_kind kind, std::span<std::byte const> body) {
+        auto const deliver = [&](runtime::frame_kind kind, std::span<std::byte const> body) {
           auto const tapped = [&] {
             return tapped_frame{*other_->owner_.run_, *owner_.run_, stamp, kind, body};
           };
           if (owner_.tap_ != nullptr) owner_.tap_->before_frame(tapped());
           auto const bad = owner_.events_.on_frame(*this, kind, body);
           if (!bad && owner_.tap_ != nullptr)
-            owner_.tap_->after_frame(tapped(), stage == link_stage::open);
+            owner_.tap_->after_frame(tapped(), stage == runtime::link_stage::open);
           return bad;
         };
         if (auto const bad = take_frame(found->kind, found->body, deliver))
@@ -208,17 +211,17 @@ class network {
       }
     }
     void end(std::string const& reason) {
-      link_stage const before = stage;
+      runtime::link_stage const before = stage;
       close();
-      if (before != link_stage::closed) owner_.events_.on_end(*this, before, reason);
+      if (before != runtime::link_stage::closed) owner_.events_.on_end(*this, before, reason);
     }
     void watch(duration span) {
       world_.after(span, [this, timer = ++timers_] {
-        if (timer != timers_ || stage == link_stage::closed) return;
+        if (timer != timers_ || stage == runtime::link_stage::closed) return;
         if (owner_.is_busy()) return watch((owner_.busy_until() + microseconds(2)) - world_.now());
-        if (stage != link_stage::open) return owner_.events_.on_late(*this);
+        if (stage != runtime::link_stage::open) return owner_.events_.on_late(*this);
         if (world_.now() - heard_ >= options_.silence) return end("silent");
-        if (!std::exchange(has_sent_, false)) send(2, frame_kind::alive, {});
+        if (!std::exchange(has_sent_, false)) send(2, runtime::frame_kind::alive, {});
         watch(options_.keep_alive);
       });
     }
@@ -235,15 +238,15 @@ class network {
     bool has_sent_ = false;
   };
 
-  class endpoint final : public adapters::detail::peer_network {
+  class endpoint final : public runtime::peer_network {
    public:
     endpoint(network& net, member_run& run, wire_tap& tap, adapters::peer_options const& options,
-             adapters::detail::link_events& events)
+             runtime::link_events& events)
         : net_(net), run_(&run), tap_(&tap), options_(options), events_(events) {
       options_.fragment_bytes = net.fragment_bytes;
     }
     endpoint(network& net, std::size_t host, adapters::peer_options const& options,
-             adapters::detail::link_events& events)
+             runtime::link_events& events)
         : net_(net), options_(options), events_(events), host_(host) {
       options_.fragment_bytes = net.fragment_bytes;
     }
@@ -278,7 +281,7 @@ class network {
       stop();
       for (link& each : links_) {
         if (notifies_peers) each.close();
-        each.stage = link_stage::closed;
+        each.stage = runtime::link_stage::closed;
       }
     }
     void reset_links_to(std::size_t host) {
@@ -288,7 +291,7 @@ class network {
     }
     bool has_open_link_to(std::uint64_t host) const {
       return std::any_of(links_.begin(), links_.end(), [&](link const& each) {
-        return each.stage == link_stage::open && each.other_->owner_.host_ == host;
+        return each.stage == runtime::link_stage::open && each.other_->owner_.host_ == host;
       });
     }
 
@@ -321,8 +324,8 @@ class network {
       });
     }
     void connect(node_id node, endpoint& remote) {
-      link& outgoing = links_.emplace_back(*this, link_stage::hello_sent);
-      link& incoming = remote.links_.emplace_back(remote, link_stage::hello_awaited);
+      link& outgoing = links_.emplace_back(*this, runtime::link_stage::hello_sent);
+      link& incoming = remote.links_.emplace_back(remote, runtime::link_stage::hello_awaited);
       outgoing.other_ = &incoming;
       incoming.other_ = &outgoing;
       incoming.address = "host" + std::to_string(host_);
@@ -338,7 +341,7 @@ class network {
     member_run* run_ = nullptr;
     wire_tap* tap_ = nullptr;
     adapters::peer_options options_;
-    adapters::detail::link_events& events_;
+    runtime::link_events& events_;
     std::uint16_t port_ = 0;
     std::size_t host_ = 0;
     std::map<node_id, std::uint64_t> dials_;
@@ -347,12 +350,12 @@ class network {
   };
 
   endpoint& attach(member_run& run, wire_tap& tap, adapters::peer_options const& options,
-                   adapters::detail::link_events& events) {
+                   runtime::link_events& events) {
     return endpoints_.emplace_back(*this, run, tap, options, events);
   }
   /// Without a tap. The endpoint need not listen.
   endpoint& attach(std::size_t host, adapters::peer_options const& options,
-                   adapters::detail::link_events& events) {
+                   runtime::link_events& events) {
     return endpoints_.emplace_back(*this, host, options, events);
   }
 

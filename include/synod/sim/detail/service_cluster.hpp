@@ -95,9 +95,10 @@ class service_cluster {
     tuning.heartbeat = milliseconds(50);
     tuning.keep_entries = sim_.below(10);
     tuning.answer_timeout = milliseconds(500);
-    any_typed_machine initial =
+    runtime::any_typed_machine initial =
         subject_.open(directory_.subdirectory(std::to_string(one.options.id)));
-    if (initial.disk() != nullptr) disk_host::of(initial).on_sync = [&one] { note_sync(one); };
+    if (initial.disk() != nullptr)
+      runtime::disk_host::of(initial).on_sync = [&one] { note_sync(one); };
     try {
       one.process = std::make_unique<service_process>(sim_, one.computer, one.options, tuning,
                                                       std::move(initial));
@@ -109,10 +110,11 @@ class service_cluster {
   /// Returns the database, with an empty transaction; null if it is loading or in memory.
   static disk_machine* committed_database(node& one) {
     auto& member = one.process->group.member();
-    any_typed_machine const& state = member->machine().inner();
-    if (state.disk() == nullptr || disk_host::of(state).database.is_loading) return nullptr;
-    disk_host::of(state).executor->commit();
-    return &disk_host::of(state).database.machine();
+    runtime::any_typed_machine const& state = member->machine().inner();
+    if (state.disk() == nullptr || runtime::disk_host::of(state).database.is_loading)
+      return nullptr;
+    runtime::disk_host::of(state).executor->commit();
+    return &runtime::disk_host::of(state).database.machine();
   }
 
   static bool executes_entries(node const& one) {
@@ -141,9 +143,9 @@ class service_cluster {
     std::string const path = directory_.subdirectory(std::to_string(one.options.id));
     std::filesystem::remove_all(path);
     if (one.synced_checkpoint.empty()) return;
-    any_typed_machine const reverted =
+    runtime::any_typed_machine const reverted =
         opened_here(subject_.open(directory_.subdirectory(std::to_string(one.options.id))));
-    disk_machine& database = disk_host::of(reverted).database.machine();
+    disk_machine& database = runtime::disk_host::of(reverted).database.machine();
     for (auto const& [key, value] : one.synced_records) database.load(key, value);
     database.commit(one.synced_checkpoint);
   }
@@ -252,15 +254,13 @@ class service_cluster {
     }
     if (sim_.is_over()) return;
     if (oracle_.model().disk() != nullptr)
-      disk_host::of(oracle_.model()).database.machine().commit("model");
-    auto const digest = [](any_typed_machine const& state) {
-      return adapters::detail::hash_state(state)
-          .digest.value_or(adapters::detail::state_digest{})
-          .saved;
+      runtime::disk_host::of(oracle_.model()).database.machine().commit("model");
+    auto const digest = [](runtime::any_typed_machine const& state) {
+      return runtime::hash_state(state).digest.value_or(runtime::state_digest{}).saved;
     };
     for (node& one : nodes_) {
-      any_typed_machine state = one.process->group.state().inner();
-      if (committed_database(one) != nullptr) disk_holder::of(state).replay = nullptr;
+      runtime::any_typed_machine state = one.process->group.state().inner();
+      if (committed_database(one) != nullptr) runtime::disk_holder::of(state).replay = nullptr;
       if (digest(state) != digest(oracle_.model()))
         sim_.fail("node " + std::to_string(one.options.id) + " has another state than the model");
       crash(one, false);

@@ -37,8 +37,8 @@ class service_computer final : public simulated_driver {
   network::endpoint* endpoint = nullptr;  ///< of the latest process
 
  private:
-  std::shared_ptr<adapters::detail::peer_network> make_network(
-      adapters::peer_options const& options, adapters::detail::link_events& events) override {
+  std::shared_ptr<runtime::peer_network> make_network(adapters::peer_options const& options,
+                                                      runtime::link_events& events) override {
     endpoint = &net_.attach(id_, options, events).runs_on(*this);
     return {std::shared_ptr<void>{}, endpoint};
   }
@@ -48,14 +48,14 @@ class service_computer final : public simulated_driver {
 };
 
 /// Destroying it is a crash.
-class service_process final : private adapters::detail::group_observer {
+class service_process final : private runtime::group_observer {
  public:
-  using group_type = adapters::detail::replica_group<any_typed_machine, raft::core<raft_on_any_log>,
-                                                     simulated_member>;
+  using group_type = runtime::replica_group<runtime::any_typed_machine, raft::core<raft_on_any_log>,
+                                            simulated_member>;
 
   /// Throws `service_error`.
   service_process(world& sim, service_computer& host, service_options const& options,
-                  service_tuning const& tuning, any_typed_machine initial)
+                  service_tuning const& tuning, runtime::any_typed_machine initial)
       : group(host, options, tuning, calls, *this), sim_(sim), host_(host), id_(options.id) {
     auto state = group.make_machine(std::move(initial));
     std::string unused;
@@ -69,7 +69,7 @@ class service_process final : private adapters::detail::group_observer {
     if (auto const due = calls.next_deadline()) alarm_.set(*due);
   }
 
-  outstanding_calls calls;
+  runtime::outstanding_calls calls;
   group_type group;
 
  private:
@@ -78,14 +78,14 @@ class service_process final : private adapters::detail::group_observer {
   void on_failure(std::string const& why, failure_kind) override {
     sim_.fail("node " + std::to_string(id_) + " stopped: " + why);
   }
-  void report(adapters::report_level, std::string_view what) const override {
+  void report(runtime::report_level, std::string_view what) const override {
     if (sim_.is_traced()) sim_.trace("node " + std::to_string(id_) + ": " + std::string{what});
   }
 
   world& sim_;
   service_computer& host_;
   std::uint64_t id_;
-  adapters::detail::alarm_queue::alarm alarm_{host_.alarms(), [this] { turn(); }};
+  runtime::alarm_queue::alarm alarm_{host_.alarms(), [this] { turn(); }};
 };
 
 }  // namespace synod::inline SYNOD_ABI::detail::node_sim

@@ -22,7 +22,7 @@
 #include "synod/service/sharded_options.hpp"
 #include "synod/sim/detail/shard_process.hpp"
 
-namespace synod::inline SYNOD_ABI::detail::sharding {
+namespace synod::inline SYNOD_ABI::runtime::sharding {
 
 struct shard_hosts_setup {
   sharded_options options;  ///< without `id`, `peers` and `clients`
@@ -73,7 +73,7 @@ class shard_hosts {
   std::map<std::size_t, slot> const& strays() const noexcept { return strays_; }
   slot const& at(std::size_t id) const { return (strays_.contains(id) ? strays_ : nodes_).at(id); }
   slot& at(std::size_t id) { return (strays_.contains(id) ? strays_ : nodes_).at(id); }
-  node_sim::network& net() noexcept { return net_; }
+  detail::node_sim::network& net() noexcept { return net_; }
   std::uint32_t shards() const noexcept { return setup_.options.shards; }
   /// As an attribute. Nodes take the zones in turn.
   std::string zone_of(std::size_t id) const {
@@ -212,13 +212,13 @@ class shard_hosts {
 
   blocking_world& world_;
   shard_hosts_setup setup_;
-  node_sim::network net_;
+  detail::node_sim::network net_;
   std::map<std::size_t, slot> nodes_;
   std::map<std::size_t, slot> strays_;
   std::deque<shard_process> processes_;  // dead ones too, since events refer to them
   std::size_t clients_ = 0;
 };
 
-}  // namespace synod::inline SYNOD_ABI::detail::sharding
+}  // namespace synod::inline SYNOD_ABI::runtime::sharding
 
 #include "synod/base/detail/restore_macros.inc"

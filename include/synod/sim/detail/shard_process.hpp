@@ -17,12 +17,12 @@
 #include "synod/sim/detail/node_network.hpp"
 #include "synod/sim/detail/simulated_driver.hpp"
 
-namespace synod::inline SYNOD_ABI::detail::sharding {
+namespace synod::inline SYNOD_ABI::runtime::sharding {
 
 /// A world that blocking operations can run.
-class blocking_world : public node_sim::world {
+class blocking_world : public detail::node_sim::world {
  public:
-  using world::world;
+  using detail::node_sim::world::world;
 
   bool is_running() const noexcept { return is_running_; }
   void pass(duration span) {
@@ -53,17 +53,19 @@ class blocking_world : public node_sim::world {
 };
 
 /// Holds either a `node` or a `client`.
-class shard_process final : public node_sim::simulated_driver, public scheduler {
+class shard_process final : public detail::node_sim::simulated_driver, public detail::scheduler {
  public:
-  shard_process(blocking_world& in, node_sim::network& net, std::size_t host,
+  shard_process(blocking_world& in, detail::node_sim::network& net, std::size_t host,
                 duration clock_offset = {})
-      : simulated_driver(in, clock_offset), world_(in), net_(net), host_(host) {}
+      : detail::node_sim::simulated_driver(in, clock_offset), world_(in), net_(net), host_(host) {}
   ~shard_process() { kill(false); }
 
   /// For a machine that is to fail on some hosts: a node reads its clock before it applies entries.
   static inline thread_local std::size_t running_host = 0;
 
-  instant now() const noexcept override { return running_host = host_, simulated_driver::now(); }
+  instant now() const noexcept override {
+    return running_host = host_, detail::node_sim::simulated_driver::now();
+  }
   bool can_block() const override { return !world_.is_running(); }
   void run_until(bool const& is_done) override { world_.run_until(is_done); }
 
@@ -72,7 +74,7 @@ class shard_process final : public node_sim::simulated_driver, public scheduler 
   shard_calls& calls() { return node ? node->calls() : client->calls(); }
 
   /// Shows `tap` the frames between nodes. Call it for all nodes or none, before `node` is made.
-  void watch(node_sim::member_run& run, node_sim::wire_tap& tap) noexcept {
+  void watch(detail::node_sim::member_run& run, detail::node_sim::wire_tap& tap) noexcept {
     run_ = &run;
     tap_ = &tap;
   }
@@ -91,8 +93,8 @@ class shard_process final : public node_sim::simulated_driver, public scheduler 
   }
 
  private:
-  std::shared_ptr<adapters::detail::peer_network> make_network(
-      adapters::peer_options const& options, adapters::detail::link_events& events) override {
+  std::shared_ptr<runtime::peer_network> make_network(adapters::peer_options const& options,
+                                                      runtime::link_events& events) override {
     bool const is_tapped = tap_ != nullptr && endpoints_.empty();  // the client port comes second
     endpoints_.push_back(is_tapped ? &net_.attach(*run_, *tap_, options, events)
                                    : &net_.attach(host_, options, events));
@@ -111,12 +113,12 @@ class shard_process final : public node_sim::simulated_driver, public scheduler 
   }
 
   blocking_world& world_;
-  node_sim::network& net_;
+  detail::node_sim::network& net_;
   std::size_t host_;
-  node_sim::member_run* run_ = nullptr;
-  node_sim::wire_tap* tap_ = nullptr;
-  std::vector<node_sim::network::endpoint*> endpoints_;
-  adapters::detail::alarm_queue::alarm alarm_{node_, [this] { on_alarm(); }};
+  detail::node_sim::member_run* run_ = nullptr;
+  detail::node_sim::wire_tap* tap_ = nullptr;
+  std::vector<detail::node_sim::network::endpoint*> endpoints_;
+  runtime::alarm_queue::alarm alarm_{node_, [this] { on_alarm(); }};
   bool is_alive_ = true;
 
  public:
@@ -124,6 +126,6 @@ class shard_process final : public node_sim::simulated_driver, public scheduler 
   std::unique_ptr<shard_client> client;
 };
 
-}  // namespace synod::inline SYNOD_ABI::detail::sharding
+}  // namespace synod::inline SYNOD_ABI::runtime::sharding
 
 #include "synod/base/detail/restore_macros.inc"

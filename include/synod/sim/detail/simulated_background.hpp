@@ -65,10 +65,10 @@ class simulated_saver {
   template <class Machine>
   void begin(Machine const& machine) {
     if (events_.is_failing()) return end();
-    if (!adapters::detail::has_frozen_view(machine))
-      return collect(adapters::detail::saved_view<Machine const&>{machine});
+    if (!runtime::has_frozen_view(machine))
+      return collect(runtime::saved_view<Machine const&>{machine});
     try {
-      adapters::detail::with_frozen_view(machine, [this]<class View>(View view) {
+      runtime::with_frozen_view(machine, [this]<class View>(View view) {
         scan_ = [this, frozen = std::make_shared<View>(std::move(view))] {
           this->collect(*frozen);
         };
@@ -167,7 +167,7 @@ class simulated_background {
 };
 
 template <class Machine>
-using simulated_snapshots = adapters::detail::background_snapshots<Machine, simulated_background>;
+using simulated_snapshots = runtime::background_snapshots<Machine, simulated_background>;
 
 }  // namespace synod::inline SYNOD_ABI::detail::node_sim
 

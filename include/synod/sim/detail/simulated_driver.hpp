@@ -29,7 +29,7 @@ struct background_conditions {
 };
 
 /// Must live as long as the world runs.
-class simulated_driver : public adapters::detail::node_driver {
+class simulated_driver : public runtime::node_driver {
  public:
   instant now() const noexcept override { return clock_.at(true_time()); }
 
@@ -40,7 +40,7 @@ class simulated_driver : public adapters::detail::node_driver {
   background_conditions background;
   /// A larger machine is saved and loaded in the background, from the next start on.
   std::uint64_t snapshot_in_place_bytes = ~std::uint64_t{0};
-  adapters::detail::alarm_queue& alarms() noexcept { return node_; }
+  runtime::alarm_queue& alarms() noexcept { return node_; }
   world& sim() const noexcept { return sim_; }
 
   /// The process is stopped for so long.
@@ -60,7 +60,7 @@ class simulated_driver : public adapters::detail::node_driver {
   ~simulated_driver() = default;
 
   world& sim_;
-  adapters::detail::alarm_queue node_{*this};
+  runtime::alarm_queue node_{*this};
 
  private:
   instant true_time() const noexcept { return std::max(sim_.now(), busy_until_); }

@@ -16,17 +16,17 @@
 namespace synod::inline SYNOD_ABI::detail::node_sim {
 
 template <class Machine, class Owner, log_protocol Core>
-class simulated_member : public adapters::detail::cluster_member<Machine, Owner, Core> {
-  using member = adapters::detail::cluster_member<Machine, Owner, Core>;
+class simulated_member : public runtime::cluster_member<Machine, Owner, Core> {
+  using member = runtime::cluster_member<Machine, Owner, Core>;
 
  public:
-  simulated_member(simulated_driver& host, adapters::replica_host_options chosen, Owner& owner)
+  simulated_member(simulated_driver& host, runtime::replica_host_options chosen, Owner& owner)
       : member(host.alarms(), std::move(chosen), owner), driver_(host) {}
 
   error start(Machine initial) {
     this->options_.replica.snapshot_in_place_bytes = driver_.snapshot_in_place_bytes;
     like_.emplace(initial);
-    if (auto* const disk = disk_of(initial)) {
+    if (auto* const disk = runtime::disk_of(initial)) {
       disk->open([this] { this->wake(); },
                  [this](std::function<void()> step, bool is_bulk) {
                    is_bulk ? database_.after_job(std::move(step))
@@ -38,8 +38,8 @@ class simulated_member : public adapters::detail::cluster_member<Machine, Owner,
   }
 
  private:
-  std::unique_ptr<adapters::detail::snapshot_worker> make_worker(
-      adapters::detail::snapshot_target<Machine>& target) override {
+  std::unique_ptr<runtime::snapshot_worker> make_worker(
+      runtime::snapshot_target<Machine>& target) override {
     if (!like_) return nullptr;
     return std::make_unique<simulated_snapshots<Machine>>(driver_, target,
                                                           *std::exchange(like_, std::nullopt));

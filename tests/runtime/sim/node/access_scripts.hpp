@@ -11,7 +11,7 @@ namespace synod::test {
 
 /// A base, so that it outlives the nodes.
 struct access_of_nodes {
-  std::array<adapters::detail::access_requirement, node_sim::max_hosts> access{};
+  std::array<runtime::access_requirement, node_sim::max_hosts> access{};
 };
 
 class access_scripts : private access_of_nodes, public script_base {
@@ -31,12 +31,12 @@ class access_scripts : private access_of_nodes, public script_base {
 
     install(4, {after(leader), 4}, true).tuning.synod_access = &access[4];
     access[4].on_blocked = [this] {
-      if (!adapters::members_in(running_log(4)).empty()) sim_.fail("data precedes the requirement");
+      if (!runtime::members_in(running_log(4)).empty()) sim_.fail("data precedes the requirement");
     };
     group_.start(4);
     sim_.run_for(seconds(5));
     if (has_member(leader, 4)) sim_.fail("a node joins without being added");
-    running(leader).amend_nodes({*adapters::find_node(running(4).nodes(), {4})}, {});
+    running(leader).amend_nodes({*runtime::find_node(running(4).nodes(), {4})}, {});
     await("the added node", [&] { return running(4).view().role.leader.has_value(); });
     if (!access[4].blocks_clients()) sim_.fail("a new node serves without the rules");
     access[4].on_blocked = {};

@@ -23,13 +23,13 @@ class admin_oracle final : private reply_handler {
     if (!is_healthy(group.slots[id])) return;
     member_run& run = *group.slots[id].run;
     auto const call = begin(group, run.service->view().cluster_id, &run, group.host(id).now());
-    run.service->add(call, adapters::detail::read_barrier_query());
+    run.service->add(call, runtime::read_barrier_query());
     run.service->turn();
   }
   /// As `admin` does. The client is connected to that cluster.
   void ask_by_client(simulated_group& group, std::uint64_t cluster_id, simulated_client& client) {
     client.add(begin(group, cluster_id, nullptr, group.sim.now()),
-               adapters::detail::confirmed_status_query());
+               runtime::confirmed_status_query());
   }
 
  private:
@@ -63,7 +63,7 @@ class admin_oracle final : private reply_handler {
     simulated_group& group = *asked.group;
     if (group.is_retired()) return;
     if (status != call_status::done) return group.sim.count("seen: a membership command fails");
-    auto const told = adapters::detail::read_admin_message<adapters::detail::node_status>(response);
+    auto const told = runtime::read_admin_message<runtime::node_status>(response);
     if (asked.at == nullptr && !told) return group.sim.fail("admin: an unreadable status");
     log_index const seen = told ? log_index{told->applied} : asked.at->service->view().applied;
     if (seen < asked.applied) group.violate_consensus("admin: decides from a stale node");

@@ -99,8 +99,8 @@ class bootstrap_scripts : public script_base {
     }
   }
   void outlive_probation(std::vector<std::size_t> const& ids) {
-    for (std::size_t const id : ids) hosts_[id].pause(adapters::detail::bootstrap_probation);
-    sim_.run_for(adapters::detail::bootstrap_probation);
+    for (std::size_t const id : ids) hosts_[id].pause(runtime::bootstrap_probation);
+    sim_.run_for(runtime::bootstrap_probation);
     sim_.run_for(seconds(3));
   }
   void wipe(std::vector<std::size_t> const& ids) {

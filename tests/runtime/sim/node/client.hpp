@@ -21,7 +21,7 @@ namespace synod::inline SYNOD_ABI::detail::node_sim {
 /// dial. Most clients list the balancer twice, and a stale address too.
 class simulated_client final : public caller,
                                private simulated_driver,
-                               private adapters::detail::peer_network {
+                               private runtime::peer_network {
  public:
   using node_finder = std::function<std::optional<adapters::peer_address>()>;
 
@@ -81,7 +81,7 @@ class simulated_client final : public caller,
   }
 
   std::shared_ptr<peer_network> make_network(adapters::peer_options const& options,
-                                             adapters::detail::link_events& events) override {
+                                             runtime::link_events& events) override {
     endpoint_ = &net_.attach(0, options, events);
     return {std::shared_ptr<void>{}, static_cast<peer_network*>(this)};
   }
@@ -110,9 +110,9 @@ class simulated_client final : public caller,
   node_finder find_foreign_node_;
   std::uint64_t responses_at_restart_ = 0;
   network::endpoint* endpoint_ = nullptr;
-  outstanding_calls calls_;
-  adapters::detail::service_client client_;
-  adapters::detail::alarm_queue::alarm alarm_{node_, [this] { turn(); }};
+  runtime::outstanding_calls calls_;
+  runtime::service_client client_;
+  runtime::alarm_queue::alarm alarm_{node_, [this] { turn(); }};
 };
 
 }  // namespace synod::inline SYNOD_ABI::detail::node_sim

@@ -92,7 +92,7 @@ class deployment {
   bool force_recovery(std::size_t id) {
     disk_record const* const old = group().slots[id].disk;
     // The node's error tells the operator to delete a directory with that note.
-    if (old == nullptr || old->store->note(adapters::second_cluster_note)) return false;
+    if (old == nullptr || old->store->note(runtime::second_cluster_note)) return false;
     group().stop(id, static_cast<ending>(sim_.below(3)));
     disk_record const survivor = group().copy_of_disk(id);
     error const outcome = recover_by_force(sim_, survivor, group().address_of(id), sim_.one_in(3));
@@ -182,13 +182,13 @@ class deployment {
     std::uint64_t const id = slot.run->service->view().cluster_id;
     if (cluster_id_ == 0) cluster_id_ = id;
     if (id == 0 || id != cluster_id_) return std::nullopt;
-    return adapters::detail::read_address("clients", group().client_address_of(slot.disk->node));
+    return runtime::read_address("clients", group().client_address_of(slot.disk->node));
   }
   /// A client cannot tell whether the recovery of a cluster without an ID is its own.
   std::optional<adapters::peer_address> foreign_node() {
     if (neighbor == nullptr || neighbor->is_recovered()) return std::nullopt;
-    return adapters::detail::read_address(
-        "clients", neighbor->group().client_address_of(neighbor->admin().any_node()));
+    return runtime::read_address("clients",
+                                 neighbor->group().client_address_of(neighbor->admin().any_node()));
   }
   void record(std::size_t id, std::string_view what) {
     sim_.count(what);

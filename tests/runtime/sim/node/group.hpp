@@ -178,7 +178,7 @@ class simulated_group : public group_facts {
       if (view.applied <= listed_at_ || !view.role.leader) continue;
       listed_at_ = view.applied;
       for (std::size_t id = 1; id <= initial_members; ++id) {
-        if (adapters::find_node(slot.run->service->nodes(), {id}) == nullptr) {
+        if (runtime::find_node(slot.run->service->nodes(), {id}) == nullptr) {
           unlisted_.insert(id);
         } else if (unlisted_.contains(id) && !slots[id].disk->joins) {
           violate_consensus("membership: removed " + slots[id].disk->name() + " is back at " +

@@ -36,7 +36,7 @@ class identity_oracle final : public wire_tap {
   void wrote_entries(disk_record& disk) {
     if (disk.joins && disk.store->live().last() != log_index{} &&
         !std::exchange(disk.has_joined, true)) {
-      if (disk.store->note(adapters::detail::joined_at_note))
+      if (disk.store->note(runtime::joined_at_note))
         sim_.fail("admission: " + disk.name() + " joins without a generation");
       if (disk.replaces_wiped) sim_.count("seen: a wiped node joins as a new member");
     }
@@ -165,7 +165,7 @@ class identity_oracle final : public wire_tap {
       sim_.fail("admission: " + from.name() + " takes part with another rule or platform");
     if (differ(frame.stamp, frame.to.disk->history))
       facts_.violate_consensus("identity: " + frame.to.disk->name() + " hears another history");
-    raft::message const sent = adapters::read_message<raft::message>(frame.body)->message;
+    raft::message const sent = runtime::read_message<raft::message>(frame.body)->message;
     using type = raft::message_type;
     if (sent.type == type::append || sent.type == type::snapshot)
       note_contact(from, *frame.to.disk);

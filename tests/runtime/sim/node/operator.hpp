@@ -91,7 +91,7 @@ class group_operator {
   /// Lets every removed node join again under its old ID, with an empty disk. Returns them.
   std::vector<std::size_t> reuse_ids() {
     std::vector<std::size_t> reused;
-    adapters::node_list added;
+    runtime::node_list added;
     for (std::size_t const id : all_nodes()) {
       disk_record const* const old = group_.slots[id].disk;
       if (old == nullptr || !old->is_removed || !old->is_innocent()) continue;
@@ -101,7 +101,7 @@ class group_operator {
       group_.start(id);
       reused.push_back(id);
       if (group_.slots[id].is_up())
-        added.push_back(*adapters::find_node(group_.slots[id].run->service->nodes(), {id}));
+        added.push_back(*runtime::find_node(group_.slots[id].run->service->nodes(), {id}));
     }
     // Members accept another disk only for an ID that is listed again.
     for (node_slot const& slot : group_.slots) {

@@ -25,8 +25,8 @@ class simulated_process final : public simulated_driver {
   network& net() noexcept { return net_; }
 
  private:
-  std::shared_ptr<adapters::detail::peer_network> make_network(
-      adapters::peer_options const& options, adapters::detail::link_events& events) override {
+  std::shared_ptr<runtime::peer_network> make_network(adapters::peer_options const& options,
+                                                      runtime::link_events& events) override {
     if (options.max_half_open == 0) {  // a `node_probe`, which only dials from this host
       network::endpoint& probe = net_.attach(*starting_, *tap_, options, events);
       (void)probe.listen({"h", static_cast<std::uint16_t>(9000 + starting_->disk->node)});

@@ -36,7 +36,7 @@ inline bool is_intact(group_facts const& facts) {
 /// keeps running, although the peers that its first disk has greeted reject it.
 inline bool rejects_for_good(node_slot const& slot, node_slot const& other) {
   if (!other.is_up()) return false;
-  auto const known = adapters::noted_incarnation(slot.disk->store->opened(), {other.disk->node});
+  auto const known = runtime::noted_incarnation(slot.disk->store->opened(), {other.disk->node});
   return known && *known != other.disk->store->incarnation() && other.disk->is_stray() &&
          other.run->service->view().cluster_id != 0;
 }

@@ -18,8 +18,8 @@ namespace synod::test {
 extern std::array<detail::node_sim::service_kind, 10> const service_kinds;
 
 struct typed_setup {
-  detail::any_typed_machine machine;
-  detail::node_sim::chain_state (*state_of)(detail::any_typed_machine const&);
+  runtime::any_typed_machine machine;
+  detail::node_sim::chain_state (*state_of)(runtime::any_typed_machine const&);
   std::span<detail::call_type const> calls;
 };
 

@@ -62,7 +62,7 @@ inline void restore_disk(world& sim, disk_record const& disk, std::string const&
     era_options const next_era{.floor = virtual_unix_microseconds(sim)};
     try {
       check(choose_era_floor(next_era, read([](auto const&, payload) {}).era_bound).error());
-      restore_into(log, {disk.node}, address, sim.bits(), next_era, read, check);
+      runtime::restore_into(log, {disk.node}, address, sim.bits(), next_era, read, check);
       problem.clear();
     } catch (service_error const& failure) {
       problem = failure.what();

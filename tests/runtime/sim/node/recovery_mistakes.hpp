@@ -50,7 +50,7 @@ class recovery_mistakes final : private wire_tap {
   }
 
  private:
-  using survivor_log = adapters::detail::survivor_log;
+  using survivor_log = runtime::survivor_log;
 
   struct node {
     disk_record* disk = nullptr;
@@ -130,7 +130,7 @@ class recovery_mistakes final : private wire_tap {
     bool const knows_members = sim_.one_in(2);
     if (!knows_members) {  // as after the restore of a backup of 0.3.0
       nodes_[forced].disk->store->run_tool(
-          [](any_log& log) { (void)adapters::write_note(log, former_nodes_note, ""); });
+          [](any_log& log) { (void)runtime::write_note(log, former_nodes_note, ""); });
     }
     nodes_[forced].options.bootstrap = service_options{}.bootstrap;
     bool const are_hung = knows_members && sim_.one_in(2);
@@ -194,7 +194,7 @@ class recovery_mistakes final : private wire_tap {
   }
   void follow_the_plan() {
     record("recovery: a plan");
-    std::vector<adapters::detail::survivor_report> reports;
+    std::vector<runtime::survivor_report> reports;
     std::set<node_id> lost;
     for (std::size_t const id : ids_) {
       if (sim_.one_in(3) && lost.size() + 1 < ids_.size()) {
@@ -203,15 +203,15 @@ class recovery_mistakes final : private wire_tap {
         on_log(id, [&](survivor_log& log) { return log.collect(reports.emplace_back()); });
       }
     }
-    adapters::detail::survivor_plan plan;
+    runtime::survivor_plan plan;
     auto const make = [&](std::set<node_id> const& named) {
-      return adapters::detail::survivor_planner{}.run(reports, named,
-                                                      virtual_unix_microseconds(sim_), plan);
+      return runtime::survivor_planner{}.run(reports, named, virtual_unix_microseconds(sim_), plan);
     };
     if (sim_.is_over()) return;
     if (!lost.empty() && !make({})) return sim_.fail("plan: it overlooks a member");
     if (auto const wrong = make(lost)) return sim_.fail(std::string{"plan: "} + wrong->what());
-    plan = from_recovery_file<adapters::detail::survivor_plan>(to_recovery_file(plan)).value();
+    plan = runtime::from_recovery_file<runtime::survivor_plan>(runtime::to_recovery_file(plan))
+               .value();
 
     std::uint64_t applied = 0;
     for (auto const& each : reports) {
@@ -240,7 +240,7 @@ class recovery_mistakes final : private wire_tap {
     for (node_id const each : lost) start(static_cast<std::size_t>(each.value));
     expect_old_nodes_to_stop(keeper);
   }
-  void apply(std::size_t id, adapters::detail::survivor_plan const& plan) {
+  void apply(std::size_t id, runtime::survivor_plan const& plan) {
     auto const store = [&](survivor_log& log) {
       return log.apply(plan, [](std::string const&) { return maybe_error{}; });
     };
@@ -255,7 +255,7 @@ class recovery_mistakes final : private wire_tap {
     adapters::peer_location const self{{id},
                                        adapters::parse_peer_address(group_.address_of(id)).value()};
     std::string const why = nodes_[id].disk->store->interrupt_tool(
-        [&](any_log& log) { (void)adapters::detail::execute_stored_plan(log, self, sim_.bits()); });
+        [&](any_log& log) { (void)runtime::execute_stored_plan(log, self, sim_.bits()); });
     if (!why.empty()) sim_.fail("plan: the log no longer opens: " + why);
   }
   /// The others join under their old IDs, and it serves only once all have come.

@@ -288,7 +288,7 @@ class scripted_group : public script_base {
                                 std::vector<std::size_t> const& all) {
     node_sim::disk_record& disk = *install(id, all, true).disk;
     group_.start(id);
-    running(leader).amend_nodes({*adapters::find_node(running(id).nodes(), {id})}, {});
+    running(leader).amend_nodes({*runtime::find_node(running(id).nodes(), {id})}, {});
     return disk;
   }
   /// Node 2 replaces node 1. A new node 1 gets the configuration {1}, and loses its leader.

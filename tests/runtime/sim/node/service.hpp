@@ -47,7 +47,7 @@ class running_service {
   virtual ~running_service() = default;
 
   virtual void add(outstanding_call const& call, std::span<std::byte const> bytes) = 0;
-  virtual void amend_nodes(adapters::node_list const& added, node_id removed) = 0;
+  virtual void amend_nodes(runtime::node_list const& added, node_id removed) = 0;
   virtual void hand_over(node_id to) = 0;
   /// False if the previous backup has not ended.
   virtual bool begin_backup(duration timeout, bool is_final = false) = 0;
@@ -58,7 +58,7 @@ class running_service {
   virtual void stop() = 0;
 
   virtual service_view view() const = 0;
-  virtual adapters::node_list const& nodes() const = 0;
+  virtual runtime::node_list const& nodes() const = 0;
   virtual std::string unready() const = 0;
   /// For traces.
   virtual std::string describe() const = 0;

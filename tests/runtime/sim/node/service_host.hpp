@@ -27,15 +27,15 @@ namespace synod::inline SYNOD_ABI::detail::node_sim {
 
 template <class Machine, class Core>
 class simulated_service final : public running_service,
-                                private adapters::detail::group_observer,
-                                private adapters::detail::query_holder {
+                                private runtime::group_observer,
+                                private runtime::query_holder {
  public:
   simulated_service(simulated_driver& driver, service_setup setup, Machine machine,
                     chain_state (*state_of)(Machine const&), std::span<call_type const> types = {})
       : host_(driver.alarms()),
         setup_(std::move(setup)),
         state_of_(state_of),
-        calls_(adapters::detail::call_session_timeout, milliseconds(100), setup_.tuning.sessions),
+        calls_(runtime::call_session_timeout, milliseconds(100), setup_.tuning.sessions),
         group_(driver, setup_.options, setup_.tuning, calls_, *this) {
     group_.set_call_types(types);
     auto initial = group_.make_machine(std::move(machine));
@@ -45,10 +45,10 @@ class simulated_service final : public running_service,
     group_.open(setup_.options.open_log(opening, unused));
     group_.start(std::move(initial));
     clients_.emplace(
-        host_, adapters::detail::client_limits(), *this, setup_.options.cluster,
-        group_.known_calls(), setup_.options.max_clients,
-        [](std::string const&, std::string const&) {}, static_cast<query_holder*>(this));
-    (void)clients_->network().listen(adapters::detail::read_address("clients", setup_.clients));
+        host_, runtime::client_limits(), *this, setup_.options.cluster, group_.known_calls(),
+        setup_.options.max_clients, [](std::string const&, std::string const&) {},
+        static_cast<query_holder*>(this));
+    (void)clients_->network().listen(runtime::read_address("clients", setup_.clients));
     clients_->port().set_administrators(setup_.options);
     clients_->port().set_max_bytes(setup_.options.max_client_bytes);
     clients_->network().start_accepting();
@@ -58,11 +58,11 @@ class simulated_service final : public running_service,
   void add(outstanding_call const& call, std::span<std::byte const> bytes) override {
     calls_.add(call, bytes);
   }
-  void amend_nodes(adapters::node_list const& added, node_id removed) override {
+  void amend_nodes(runtime::node_list const& added, node_id removed) override {
     turn();  // a node that was paused since its start has not read the list yet
-    adapters::node_list next = nodes();
+    runtime::node_list next = nodes();
     next.insert(next.end(), added.begin(), added.end());
-    if (adapters::amend(next, std::nullopt, removed)) return;
+    if (runtime::amend(next, std::nullopt, removed)) return;
     std::string const list = adapters::text_of_peers(next);
     calls_.add_first(
         machine::session_amend_nodes{std::as_bytes(std::span{list}), group_.state().nodes()});
@@ -73,8 +73,7 @@ class simulated_service final : public running_service,
   void propose_in(flow_id flow, ticket id, payload entries) noexcept override {
     std::uint32_t offset = 0;
     for (payload_reader each{entries}; !each.done(); ++offset) {
-      if (adapters::detail::has_verb(each.next(), machine::session_verb::open))
-        opening_.emplace(id, offset);
+      if (runtime::has_verb(each.next(), machine::session_verb::open)) opening_.emplace(id, offset);
     }
     group_.propose_for_client(id, entries, flow);
   }
@@ -90,7 +89,7 @@ class simulated_service final : public running_service,
 
   bool begin_backup(duration timeout, bool is_final) override {
     if (barrier_.is_pending() || std::exchange(is_backing_up_, true)) return false;
-    if (auto* const disk = disk_of(group_.state())) disk->pin_snapshot(true);
+    if (auto* const disk = runtime::disk_of(group_.state())) disk->pin_snapshot(true);
     barrier_.start(calls_, backup_order, host_.now() + timeout, group_.member().metrics(0),
                    is_final);
     turn();
@@ -114,7 +113,7 @@ class simulated_service final : public running_service,
     return false;
   }
   void end_backup() override {
-    if (auto* const disk = disk_of(group_.state())) disk->pin_snapshot(false);
+    if (auto* const disk = runtime::disk_of(group_.state())) disk->pin_snapshot(false);
     source_.reset();
     is_backing_up_ = false;
   }
@@ -123,7 +122,7 @@ class simulated_service final : public running_service,
     if (is_stopped_) return;
     group_.serve(host_.now());
     if (group_.member().is_running())
-      clients_->port().announce_identity(adapters::detail::identity_version(group_.member()));
+      clients_->port().announce_identity(runtime::identity_version(group_.member()));
     if (auto const due = calls_.next_deadline()) alarm_.set(*due);
   }
   void stop() override {
@@ -147,9 +146,9 @@ class simulated_service final : public running_service,
             state_of_(group_.state().inner()),
             machine::sessions<Machine>::history_access::of(group_.state()).is_sealed};
   }
-  adapters::node_list const& nodes() const override { return group_.member().nodes(); }
+  runtime::node_list const& nodes() const override { return group_.member().nodes(); }
   std::string unready() const override { return group_.unready(); }
-  using adapters::detail::access_rules::describe;
+  using runtime::access_rules::describe;
   std::string describe() const override {
     auto const& replica = *group_.member();
     auto const& state = replica.core().observe();
@@ -172,7 +171,7 @@ class simulated_service final : public running_service,
   bool may_copy() {
     auto const& member = group_.member();
     if (barrier_.obstacle(member.metrics(0), group_.state(), member.log()) != nullptr) return false;
-    auto* const disk = disk_of(group_.state());
+    auto* const disk = runtime::disk_of(group_.state());
     // The oracle reads the backup's state from the database, which must not be ahead of it.
     if (disk == nullptr || (disk->request_full_snapshot() && !disk->has_entries())) return true;
     turn();
@@ -180,45 +179,45 @@ class simulated_service final : public running_service,
   }
 
   void on_answer(ticket id, answer const& what) noexcept override {
-    if (!adapters::detail::is_client_ticket(id)) return calls_.on_answer(id, what);
+    if (!runtime::is_client_ticket(id)) return calls_.on_answer(id, what);
     if (opening_.erase({id, what.offset}) != 0 && what.what == outcome::response) {
       auto const said = machine::read_response(what.response);
       if (said && said->status == machine::session_status::ok) setup_.on_session(said->session);
     }
     clients_->on_answer(id, what);
   }
-  adapters::detail::cluster_identity identity() const override {
-    return adapters::detail::identity_of(group_.member());
+  runtime::cluster_identity identity() const override {
+    return runtime::identity_of(group_.member());
   }
   std::optional<std::vector<std::byte>> administer(std::span<std::byte const> query) override {
-    if (!adapters::detail::has_admin_prefix(query)) return std::nullopt;
-    return adapters::detail::with_admin_prefix(adapters::detail::node_status{
-        .id = setup_.options.id, .applied = group_.member()->applied().value});
+    if (!runtime::has_admin_prefix(query)) return std::nullopt;
+    return runtime::with_admin_prefix(
+        runtime::node_status{.id = setup_.options.id, .applied = group_.member()->applied().value});
   }
   void cancel_query(ticket id) noexcept override { group_.member().cancel_query(id); }
   std::size_t max_proposal_bytes() const noexcept override {
     return group_.member()->settings().max_batch_bytes;
   }
-  call_catalog const* catalog() const noexcept override { return &group_.member().calls; }
+  runtime::call_catalog const* catalog() const noexcept override { return &group_.member().calls; }
   void read_barrier(ticket id) noexcept override { group_.member().read_barrier(id); }
   void on_activity() noexcept override { turn(); }
   void on_failure(std::string const& why, failure_kind kind) override {
     setup_.on_failure(why, kind);
   }
-  void report(adapters::report_level, std::string_view what) const override {
+  void report(runtime::report_level, std::string_view what) const override {
     if (setup_.options.events) setup_.options.events(what);
   }
 
-  adapters::detail::alarm_queue& host_;
+  runtime::alarm_queue& host_;
   service_setup setup_;
   chain_state (*state_of_)(Machine const&);
   std::set<std::pair<ticket, std::uint32_t>> opening_;  // entries that open a session
-  adapters::detail::backup_barrier barrier_;
-  outstanding_calls calls_;
-  adapters::detail::replica_group<Machine, Core, simulated_member> group_;
-  std::optional<adapters::detail::backup_source> source_;
-  std::optional<adapters::detail::client_table<simulated_service>> clients_;
-  adapters::detail::alarm_queue::alarm alarm_{host_, [this] { turn(); }};
+  runtime::backup_barrier barrier_;
+  runtime::outstanding_calls calls_;
+  runtime::replica_group<Machine, Core, simulated_member> group_;
+  std::optional<runtime::backup_source> source_;
+  std::optional<runtime::client_table<simulated_service>> clients_;
+  runtime::alarm_queue::alarm alarm_{host_, [this] { turn(); }};
   bool is_stopped_ = false;
   bool is_backing_up_ = false;
 };

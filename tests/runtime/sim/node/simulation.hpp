@@ -261,7 +261,7 @@ class node_simulation final : private fault_target {
     sim_.count(joins ? "seen: a joined node adopts the initial state"
                      : "seen: a member adopts the initial state");
     auto const snapshot = slot.disk->store->live().snapshot();
-    if (snapshot && snapshot->bytes > outstanding_calls::batch_bytes)
+    if (snapshot && snapshot->bytes > runtime::outstanding_calls::batch_bytes)
       sim_.count("seen: an initial state of several chunks");
   }
 

@@ -12,7 +12,7 @@ namespace synod::test {
 namespace {
 
 using namespace detail::node_sim;
-using detail::any_typed_machine;
+using runtime::any_typed_machine;
 
 chain_state state_of(typed_chain const& machine) { return machine.state(); }
 chain_state state_of(auto const& machine) { return machine.chain.state.state(); }
@@ -82,7 +82,7 @@ typed_setup make_on_disk(service_setup const& setup) {
               ? adopt_database<disk_chain>(setup.database, setup.on_apply, limit).erase()
               : adopt_database<migrated_chain>(setup.database, setup.on_apply, limit).erase(),
           [](any_typed_machine const& machine) {
-            auto& database = detail::disk_host::of(machine).database;
+            auto& database = runtime::disk_host::of(machine).database;
             return database.is_loading ? chain_state{}
                                        : static_cast<disk_chain&>(database.machine()).state();
           },

@@ -16,7 +16,7 @@
 namespace synod::test::shard_sim {
 
 class consensus_tap {
-  using group_id = detail::sharding::group_id;
+  using group_id = runtime::sharding::group_id;
 
  public:
   /// As `election_record::is_broken`, or a voter that forgot has voted again in a term, or gone
@@ -24,10 +24,10 @@ class consensus_tap {
   bool is_broken() const { return is_broken_; }
 
   /// `process` identifies the sender's start.
-  void observe(detail::sharding::byte_view batch, std::size_t node, void const* process,
+  void observe(runtime::sharding::byte_view batch, std::size_t node, void const* process,
                bool has_forgotten) {
-    using detail::sharding::sleep_signal;
-    (void)detail::sharding::read_messages(batch, {node}, {1}, [&](auto const& message) {
+    using runtime::sharding::sleep_signal;
+    (void)runtime::sharding::read_messages(batch, {node}, {1}, [&](auto const& message) {
       if (message.signal == sleep_signal::none || message.signal == sleep_signal::sleep)
         observe(message.group, message.from, message.body, process, has_forgotten);
     });

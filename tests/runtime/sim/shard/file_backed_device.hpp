@@ -18,10 +18,10 @@
 namespace synod::test::shard_sim {
 
 /// Keeps the timing and the failures of its base.
-class file_backed_device final : public detail::sharding::memory_device {
-  using log_replay = detail::sharding::log_replay;
-  using directory = detail::sharding::group_files<memory_files>;
-  using device = detail::sharding::file_device<basic_stepped_writer<directory>>;
+class file_backed_device final : public runtime::sharding::memory_device {
+  using log_replay = runtime::sharding::log_replay;
+  using directory = runtime::sharding::group_files<memory_files>;
+  using device = runtime::sharding::file_device<basic_stepped_writer<directory>>;
 
  public:
   explicit file_backed_device(detail::node_sim::world& sim, disk_content content = {})
@@ -62,8 +62,8 @@ class file_backed_device final : public detail::sharding::memory_device {
     auto held = wal::recovery<directory>(all, who, how, why).run();
     if (!held) return;
     durable_ = flushed_ = syncing_ = held->log.last().value;
-    if (detail::sharding::replay_batches(held->log, stored, why).code != errc::ok) return;
-    auto found = detail::sharding::list_snapshot_files(all, stored, why);
+    if (runtime::sharding::replay_batches(held->log, stored, why).code != errc::ok) return;
+    auto found = runtime::sharding::list_snapshot_files(all, stored, why);
     if (found) snapshots_ = std::move(found).value();
     device_.emplace(basic_stepped_writer<directory>{{all, *held, test_segment_bytes}});
   }

@@ -23,7 +23,7 @@
 
 namespace synod::test::shard_sim {
 
-using namespace synod::detail::sharding;
+using namespace synod::runtime::sharding;
 
 class identity_oracle final : private detail::node_sim::wire_tap {
   struct run_facts;
@@ -276,12 +276,12 @@ class identity_oracle final : private detail::node_sim::wire_tap {
       world_.trace("the loss has broken a rule of consensus");
   }
   static bool precedes_introduction(std::span<std::byte const> body) {
-    auto const notice = decode<detail::sharding::mesh_notice>(body);
-    return notice && std::holds_alternative<detail::sharding::machine_notice>(*notice);
+    auto const notice = decode<runtime::sharding::mesh_notice>(body);
+    return notice && std::holds_alternative<runtime::sharding::machine_notice>(*notice);
   }
   static bool is_introduction(std::span<std::byte const> body) {
-    auto const notice = decode<detail::sharding::mesh_notice>(body);
-    return notice && std::holds_alternative<detail::sharding::introduction>(*notice);
+    auto const notice = decode<runtime::sharding::mesh_notice>(body);
+    return notice && std::holds_alternative<runtime::sharding::introduction>(*notice);
   }
   /// A later start shows immediately. Later writes show after about one election timeout.
   bool outdates(disk_facts& copy, run_facts const& sender, frame_kind kind, instant sent) const {

@@ -4,6 +4,6 @@
 #include "synod/detail/library/coordination_rules.ipp"
 #include "synod/runtime/shard/node/running_node.hpp"
 
-namespace synod::detail::sharding {
+namespace synod::runtime::sharding {
 template std::unique_ptr<shard_node> make_shard_node<>(node_environment, sharded_options const&);
-}
+}  // namespace synod::runtime::sharding

@@ -5,7 +5,7 @@
 
 namespace synod::test::shard_sim {
 
-using namespace detail::sharding;
+using namespace runtime::sharding;
 
 local_program describe(program which) {
   return which == program::plain ? program_of<plain_bank>() : program_of<coordinated_bank>();

@@ -37,15 +37,15 @@ struct coordinated_bank {
 
 /// It works with nodes of both versions.
 struct bank_client : sharded<coordinated_bank> {
-  explicit bank_client(detail::sharding::shard_calls& to) : sharded(to) {}
+  explicit bank_client(runtime::sharding::shard_calls& to) : sharded(to) {}
 };
 
 enum class program : std::uint8_t { plain, coordinated };
 
-detail::sharding::local_program describe(program which);
-detail::sharding::state_factory state_factory_of(program which, ledger initial,
-                                                 transaction_limits const& limits);
-program program_in(detail::sharding::shard_state const& state);
-ledger const& ledger_in(detail::sharding::shard_state const& state);
+runtime::sharding::local_program describe(program which);
+runtime::sharding::state_factory state_factory_of(program which, ledger initial,
+                                                  transaction_limits const& limits);
+program program_in(runtime::sharding::shard_state const& state);
+ledger const& ledger_in(runtime::sharding::shard_state const& state);
 
 }  // namespace synod::test::shard_sim

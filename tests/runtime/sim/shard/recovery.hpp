@@ -17,7 +17,7 @@
 
 namespace synod::test::shard_sim {
 
-using namespace synod::detail::sharding;
+using namespace synod::runtime::sharding;
 
 struct prepared_recovery {
   std::uint64_t era_floor = 0;

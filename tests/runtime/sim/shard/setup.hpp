@@ -16,7 +16,7 @@
 
 namespace synod::test::shard_sim {
 
-using namespace synod::detail::sharding;
+using namespace synod::runtime::sharding;
 
 inline shard_workers simulated_workers(shard_process& process) {
   using namespace detail::node_sim;

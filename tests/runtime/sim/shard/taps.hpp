@@ -17,7 +17,7 @@
 
 namespace synod::test::shard_sim {
 
-using namespace synod::detail::sharding;
+using namespace synod::runtime::sharding;
 
 /// Clients send the first `client_steps`; only resolvers send the others.
 inline constexpr std::array<std::string_view, 11> step_names{

@@ -9,7 +9,7 @@
 
 namespace synod::test::shard_sim {
 
-class shard_world : public detail::sharding::blocking_world {
+class shard_world : public runtime::sharding::blocking_world {
  public:
   using blocking_world::blocking_world;
 

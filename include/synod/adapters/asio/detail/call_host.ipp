@@ -53,10 +53,10 @@ SYNOD_INLINE void call_host::change_nodes(std::string const& list, std::source_l
   if (scheduler_->is_inherited() || router_.is_closed()) throw service_error(has_stopped);
   auto const taken = std::make_shared<std::promise<char const*>>();
   auto answer = taken->get_future();
-  detail::post_to(loop_, [this, weak = weak_from_this(), nodes, taken] {
+  runtime::post_to(loop_, [this, weak = weak_from_this(), nodes, taken] {
     auto const self = weak.lock();
     if (!self || is_stopped_) return taken->set_value(has_stopped);
-    with_nodes_command(nodes, [&](auto const& command) { calls_.add_first(command); });
+    runtime::with_nodes_command(nodes, [&](auto const& command) { calls_.add_first(command); });
     when_settled_.push_back(taken);
     turn();
   });
@@ -122,13 +122,13 @@ SYNOD_INLINE void call_host::end_calls() {
 
 SYNOD_INLINE call_host::call_host(boost::asio::io_context& loop,
                                   std::span<synod::detail::call_type const> types,
-                                  call_limits const& chosen,
+                                  runtime::call_limits const& chosen,
                                   std::function<void(std::string_view)> events)
-    : loop_host(loop, std::move(events)),
-      calls_(session_timeout, detail::call_router::leeway_of(chosen.timeout), chosen.sessions),
+    : runtime::loop_host(loop, std::move(events)),
+      calls_(session_timeout, runtime::call_router::leeway_of(chosen.timeout), chosen.sessions),
       types_(types),
       router_(chosen, false,
-              [this] { detail::post_while_alive(loop_, weak_from_this(), [this] { turn(); }); }),
+              [this] { runtime::post_while_alive(loop_, weak_from_this(), [this] { turn(); }); }),
       timer_(loop) {}
 
 SYNOD_INLINE void call_host::tell_settled(char const* why_not) {
@@ -138,7 +138,7 @@ SYNOD_INLINE void call_host::tell_settled(char const* why_not) {
 SYNOD_INLINE void call_host::tell_later() {
   if (is_telling_ || (!router_.is_delivering() && calls_.finished().empty())) return;
   is_telling_ = true;
-  detail::post_while_alive(loop_, weak_from_this(), [this] {
+  runtime::post_while_alive(loop_, weak_from_this(), [this] {
     // A listener may throw, and may end this: the others are told all the same.
     struct finally {
       call_host& host;
@@ -169,7 +169,7 @@ SYNOD_INLINE void call_host::arm(std::optional<instant> due) {
   if (!due || (armed_ && *armed_ <= *due)) return;
   armed_ = due;
   timer_.expires_at(to_chrono(*due));
-  detail::wait_on(timer_, [this, weak = weak_from_this()](boost::system::error_code stopped) {
+  runtime::wait_on(timer_, [this, weak = weak_from_this()](boost::system::error_code stopped) {
     if (stopped) return;
     auto const self = weak.lock();
     if (!self || is_stopped_) return;

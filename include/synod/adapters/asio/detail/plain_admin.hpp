@@ -33,7 +33,7 @@
 
 namespace synod::inline SYNOD_ABI::adapters::detail {
 
-class plain_admin final : public admin_backend,
+class plain_admin final : public runtime::admin_backend,
                           private running_host,
                           public replicated<byte_machine> {
  public:
@@ -41,7 +41,7 @@ class plain_admin final : public admin_backend,
   plain_admin(client_options const& options, cancellation const& is_sharded)
       : running_host([&](boost::asio::io_context& loop) {
           auto made = std::make_shared<client_host>(loop, synod::detail::call_table<byte_machine>(),
-                                                    client_calls{}, options,
+                                                    runtime::client_calls{}, options,
                                                     [is_sharded] { is_sharded.cancel(); });
           made->start();
           return made;
@@ -52,10 +52,12 @@ class plain_admin final : public admin_backend,
         is_sharded_(is_sharded) {}
 
   /// Waits for any node.
-  call_status connect() const { return ask<node_status>(read_node_status{}).status(); }
+  call_status connect() const {
+    return ask<runtime::node_status>(runtime::read_node_status{}).status();
+  }
 
   reply<service_status> status() override {
-    auto now = ask<node_status>(read_node_status{});
+    auto now = ask<runtime::node_status>(runtime::read_node_status{});
     if (!now) return now.status();
     bool is_stale = true;
     if (now->unready.empty() || now->leader != 0 || has_other_servers_) {
@@ -72,7 +74,7 @@ class plain_admin final : public admin_backend,
                        now->state_bytes, now->quota_bytes};
     all.is_stale = is_stale;
     if (is_stale && all.problem.empty()) all.problem = "no majority responds";
-    all.degraded = synod::detail::degradation_text(down_among(now->members), now->shortage);
+    all.degraded = runtime::degradation_text(runtime::down_among(now->members), now->shortage);
     for (std::size_t i = 0; i < std::min(now->members.size(), now->protocols.size()); ++i) {
       if (now->protocols[i] != 0)
         all.protocols[now->members[i].id] = static_cast<std::uint32_t>(now->protocols[i]);
@@ -81,26 +83,27 @@ class plain_admin final : public admin_backend,
   }
 
   reply<void> change_nodes(std::string_view entry, std::uint64_t leaving) override {
-    node_list added(entry.empty() ? 0 : 1);
+    runtime::node_list added(entry.empty() ? 0 : 1);
     if (!entry.empty() && read_peer(entry, added.front())) return call_status::invalid_argument;
-    return change_list(added.empty(), [&](node_status const& now, std::string& next) {
+    return change_list(added.empty(), [&](runtime::node_status const& now, std::string& next) {
       return plan(now, added, {leaving}, next);
     });
   }
   reply<void> update_nodes(std::string_view entries) override {
-    std::vector<node_edit> edits;
-    if (parse_node_edits(entries, edits)) return call_status::invalid_argument;
-    return change_list(
-        false, [&](node_status const& now, std::string& next) { return plan(now, edits, next); });
+    std::vector<runtime::node_edit> edits;
+    if (runtime::parse_node_edits(entries, edits)) return call_status::invalid_argument;
+    return change_list(false, [&](runtime::node_status const& now, std::string& next) {
+      return plan(now, edits, next);
+    });
   }
   reply<void> cancel_drain(std::uint64_t id) override {
-    return change_list(false, [&](node_status const& now, std::string& next) {
+    return change_list(false, [&](runtime::node_status const& now, std::string& next) {
       auto const found = std::ranges::find(now.members, id, &member_status::id);
       if (found == now.members.end()) return call_status::not_found;
       if (found->role != member_role::leaving) return call_status::done;
       auto const at = parse_peer_address(found->address);
       if (!at) return call_status::not_understood;
-      return plan(now, node_list{{{id}, *at}}, {}, next);
+      return plan(now, runtime::node_list{{{id}, *at}}, {}, next);
     });
   }
 
@@ -113,17 +116,17 @@ class plain_admin final : public admin_backend,
              (to != 0 ? each.id == to : each.id != before->leader);
     };
     if (std::ranges::none_of(before->members, can_lead)) return call_status::not_found;
-    auto const has_moved = [&](node_status const& now) {
+    auto const has_moved = [&](runtime::node_status const& now) {
       return to != 0 ? now.leader == to : now.leader != 0 && now.leader != before->leader;
     };
     std::uint64_t asked = 0;
-    return poll(timeout_, call_status::unknown, [&]() -> std::optional<call_status> {
+    return runtime::poll(timeout_, call_status::unknown, [&]() -> std::optional<call_status> {
       auto const now = confirmed_status();
       if (!now) return std::nullopt;
       if (has_moved(*now)) return call_status::done;
       // The leader takes no commands during an attempt, so the attempts are far apart.
       if (now->leader == 0 || asked++ % 60 != 0) return std::nullopt;
-      auto const sent = ask<node_status>(move_leader{to});
+      auto const sent = ask<runtime::node_status>(runtime::move_leader{to});
       return sent ? std::nullopt : std::optional{sent.status()};
     });
   }
@@ -161,23 +164,26 @@ class plain_admin final : public admin_backend,
   /// Long enough for the client to leave one node that is cut off.
   static constexpr duration confirmation_timeout = seconds(4);
 
-  reply<node_status> confirmed_status(std::optional<duration> timeout = {}) const {
-    return send_query<node_status>(confirmed_status_query(), timeout.value_or(timeout_));
+  reply<runtime::node_status> confirmed_status(std::optional<duration> timeout = {}) const {
+    return send_query<runtime::node_status>(runtime::confirmed_status_query(),
+                                            timeout.value_or(timeout_));
   }
   template <class Response>
-  reply<Response> ask(admin_request const& request) const {
-    return send_query<Response>(with_admin_prefix(request), timeout_);
+  reply<Response> ask(runtime::admin_request const& request) const {
+    return send_query<Response>(runtime::with_admin_prefix(request), timeout_);
   }
   template <class Response>
   reply<Response> send_query(std::vector<std::byte> const& query, duration timeout) const {
     auto const bytes = synod::detail::channel<byte_machine>{*this}.run(
         byte_question{query}, {.timeout = timeout, .cancel = is_sharded_}, use_blocking{});
     if (!bytes) return bytes.status();
-    if (auto response = read_admin_message<Response>(*bytes)) return *std::move(response);
-    if (has_admin_prefix(*bytes)) {  // zeros stand for the members that an older node lacks
+    if (auto response = runtime::read_admin_message<Response>(*bytes)) return *std::move(response);
+    if (runtime::has_admin_prefix(
+            *bytes)) {  // zeros stand for the members that an older node lacks
       std::vector<std::byte> padded(bytes->begin(), bytes->end());
       padded.resize(padded.size() + encoded_size(Response{}));
-      if (auto response = read_admin_message<Response>(padded)) return *std::move(response);
+      if (auto response = runtime::read_admin_message<Response>(padded))
+        return *std::move(response);
     }
     call_status const why = synod::detail::status_in(*bytes);
     return why >= call_status::lease_expired ? why : call_status::not_understood;
@@ -200,7 +206,7 @@ class plain_admin final : public admin_backend,
   call_status change_list(bool only_removes, auto const& plan_list) {
     bool is_in_doubt = false;
     call_status const last =
-        poll(timeout_, call_status::timed_out, [&]() -> std::optional<call_status> {
+        runtime::poll(timeout_, call_status::timed_out, [&]() -> std::optional<call_status> {
           auto const now = confirmed_status();
           if (!now) return now.status();
           std::string next;
@@ -217,15 +223,17 @@ class plain_admin final : public admin_backend,
   }
 
   /// `next` stays empty if the list already is as wanted.
-  static call_status plan(node_status const& now, node_list const& added, node_id leaving,
-                          std::string& next) {
-    node_list listed;
+  static call_status plan(runtime::node_status const& now, runtime::node_list const& added,
+                          node_id leaving, std::string& next) {
+    runtime::node_list listed;
     if (parse_peers(now.nodes, listed, max_service_nodes)) return call_status::answer_unreadable;
-    bool const is_listed = find_node(listed, leaving) != nullptr;
+    bool const is_listed = runtime::find_node(listed, leaving) != nullptr;
     std::optional<peer_location> comes;
     if (!added.empty()) comes = added.front();
-    if (peer_location const* const known = comes ? find_node(listed, comes->node) : nullptr) {
-      if (text_of_peers(node_list{*known}) != text_of_peers(added) || comes->node == leaving)
+    if (peer_location const* const known =
+            comes ? runtime::find_node(listed, comes->node) : nullptr) {
+      if (text_of_peers(runtime::node_list{*known}) != text_of_peers(added) ||
+          comes->node == leaving)
         return call_status::already_exists;
       comes.reset();
       if (!is_listed) return call_status::done;
@@ -235,17 +243,17 @@ class plain_admin final : public admin_backend,
           std::ranges::count(now.members, leaving.value, &member_status::id) != 0;
       return is_leaving && !comes ? call_status::done : call_status::not_found;
     }
-    node_list wanted = listed;
-    if (amend(wanted, comes, leaving, max_service_nodes + 1))
+    runtime::node_list wanted = listed;
+    if (runtime::amend(wanted, comes, leaving, max_service_nodes + 1))
       return comes ? call_status::invalid_argument : call_status::too_few_nodes;
     return propose(now, listed, wanted, next);
   }
-  static call_status plan(node_status const& now, std::vector<node_edit> const& edits,
-                          std::string& next) {
-    node_list listed;
+  static call_status plan(runtime::node_status const& now,
+                          std::vector<runtime::node_edit> const& edits, std::string& next) {
+    runtime::node_list listed;
     if (parse_peers(now.nodes, listed, max_service_nodes)) return call_status::answer_unreadable;
-    node_list wanted = listed;
-    for (node_edit const& edit : edits) {
+    runtime::node_list wanted = listed;
+    for (runtime::node_edit const& edit : edits) {
       auto const node = std::ranges::find(wanted, edit.node, &peer_location::node);
       if (edit.needs_shards()) return call_status::not_supported;
       if (node == wanted.end()) return call_status::not_found;
@@ -259,18 +267,19 @@ class plain_admin final : public admin_backend,
       if (std::ranges::count(wanted, each.at, &peer_location::at) > 1)
         return call_status::already_exists;
     }
-    if (amend(wanted, {}, {})) return call_status::invalid_argument;
+    if (runtime::amend(wanted, {}, {})) return call_status::invalid_argument;
     // Until a list is logged, each node goes by its own `peers`.
     return wanted == listed && !now.logged_list.empty() ? call_status::done
                                                         : propose(now, listed, wanted, next);
   }
-  static call_status propose(node_status const& now, node_list const& listed,
-                             node_list const& wanted, std::string& next) {
+  static call_status propose(runtime::node_status const& now, runtime::node_list const& listed,
+                             runtime::node_list const& wanted, std::string& next) {
     auto const reaches = [&](node_id node) {
       auto const found = std::ranges::find(now.members, node.value, &member_status::id);
       return found != now.members.end() && found->is_connected;
     };
-    if (!missing_for_quorum(listed, wanted, reaches).empty()) return call_status::too_few_nodes;
+    if (!runtime::missing_for_quorum(listed, wanted, reaches).empty())
+      return call_status::too_few_nodes;
     next = text_of_peers(wanted);
     return call_status::done;
   }
@@ -287,8 +296,8 @@ class plain_admin final : public admin_backend,
 
   /// False if the client has moved to another node meanwhile.
   bool download(std::string const& path, backup_output& file) const {
-    for (read_backup_part next{random_bits(), 0};;) {
-      auto const part = ask<backup_part>(next);
+    for (runtime::read_backup_part next{random_bits(), 0};;) {
+      auto const part = ask<runtime::backup_part>(next);
       if (part.status() == call_status::not_found) return false;
       if (part.status() == call_status::busy)
         throw_backup_error(path, "another backup is in progress");

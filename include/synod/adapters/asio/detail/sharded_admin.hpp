@@ -25,13 +25,15 @@
 
 namespace synod::inline SYNOD_ABI::adapters::detail {
 
-class sharded_admin final : public admin_backend, private host_runner, private shard_admin {
+class sharded_admin final : public runtime::admin_backend,
+                            private runtime::host_runner,
+                            private shard_admin {
  public:
   explicit sharded_admin(client_options const& options)
-      : host_runner([&](boost::asio::io_context& loop) {
+      : runtime::host_runner([&](boost::asio::io_context& loop) {
           // A client without calls agrees with every state machine.
-          return start_sharded_client<sharded_client_host>(
-              loop, options, sharding::machine_program{.versions = {machine_version{}}});
+          return runtime::start_sharded_client<runtime::sharded_client_host>(
+              loop, options, runtime::sharding::machine_program{.versions = {machine_version{}}});
         }),
         shard_admin(router()),
         runner_(router()) {}
@@ -52,14 +54,14 @@ class sharded_admin final : public admin_backend, private host_runner, private s
       if (each.is_draining) role = member_role::leaving;
       all.members.push_back({each.id, each.address, role, each.is_connected});
     }
-    auto const down = down_among(all.members);  // sorted
+    auto const down = runtime::down_among(all.members);  // sorted
     auto const is_down = [&](std::uint64_t id) { return std::ranges::binary_search(down, id); };
     std::size_t short_shards = 0, unavailable = 0;
     for (shard_placement const& each : now->shards) {
       unavailable += each.has_majority ? 0U : 1U;
       short_shards += !each.has_majority || std::ranges::any_of(each.nodes, is_down) ? 1U : 0U;
     }
-    all.degraded = synod::detail::degradation_text(down, seen->shortage, short_shards, unavailable);
+    all.degraded = runtime::degradation_text(down, seen->shortage, short_shards, unavailable);
     for (auto const& [node, protocol] : seen->protocols) all.protocols[node.value] = protocol;
     return all;
   }
@@ -68,35 +70,36 @@ class sharded_admin final : public admin_backend, private host_runner, private s
     return leaving == 0 ? add_node(entry) : replace_node(leaving, entry);
   }
   reply<void> update_nodes(std::string_view entries) override {
-    return record(sharding::metadata::update_nodes{std::string{entries}});
+    return record(runtime::sharding::metadata::update_nodes{std::string{entries}});
   }
   reply<void> cancel_drain(std::uint64_t id) override {
     auto const seen = review().view();
     if (!seen) return seen.status();
     if (std::ranges::count(seen->lost_nodes, node_id{id}) != 0) return call_status::not_found;
-    return record(sharding::metadata::cancel_drain{{id}});
+    return record(runtime::sharding::metadata::cancel_drain{{id}});
   }
   reply<void> transfer_leadership(std::uint64_t to, std::optional<std::uint32_t> shard) override {
     if (!shard || to == 0) return call_status::not_supported;
-    auto const recorded = record(sharding::metadata::prefer_leader{*shard, {to}});
+    auto const recorded = record(runtime::sharding::metadata::prefer_leader{*shard, {to}});
     if (!recorded) return recorded;
     auto const claims_to_lead = [&] {
       auto const now = ask_leader(*shard);
       return now && now->node.value == to;
     };
     // A deposed leader still claims to lead, but the linearizable query takes the client past it.
-    return poll(router().default_timeout(), call_status::unknown,
-                [&]() -> std::optional<call_status> {
-                  if (claims_to_lead() && review().confirm_leaders({*shard}) && claims_to_lead())
-                    return call_status::done;
-                  return std::nullopt;
-                });
+    return runtime::poll(
+        router().default_timeout(), call_status::unknown, [&]() -> std::optional<call_status> {
+          if (claims_to_lead() && review().confirm_leaders({*shard}) && claims_to_lead())
+            return call_status::done;
+          return std::nullopt;
+        });
   }
   reply<std::vector<limit_info>> limits() override {
-    return sharding::shard_limits<>{runner_, {}, std::source_location::current()}.list();
+    return runtime::sharding::shard_limits<>{runner_, {}, std::source_location::current()}.list();
   }
   reply<void> set_limit(std::string_view name, std::uint64_t value) override {
-    return sharding::shard_limits<>{runner_, {}, std::source_location::current()}.set(name, value);
+    return runtime::sharding::shard_limits<>{runner_, {}, std::source_location::current()}.set(
+        name, value);
   }
   std::uint64_t backup(std::string const& path) override { return save(path, {}).bytes; }
   std::uint64_t final_backup(std::string const& path) override {
@@ -107,41 +110,46 @@ class sharded_admin final : public admin_backend, private host_runner, private s
   // --- for synodctl; all but `review` throw `service_error` ---
 
   sharded_backup_info save(std::string const& path, sharded_backup_options const& wanted) const {
-    sharding::image_transfer from{runner_, {}, std::source_location::current()};
-    return sharding::save_shards(from, versions(path), path, wanted);
+    runtime::sharding::image_transfer from{runner_, {}, std::source_location::current()};
+    return runtime::sharding::save_shards(from, versions(path), path, wanted);
   }
   sharded_backup_info restore(std::string const& path, era_options const& next_era) const {
-    sharding::image_transfer to{runner_, {}, std::source_location::current()};
-    return sharding::load_shards(to, versions(path), path, next_era);
+    runtime::sharding::image_transfer to{runner_, {}, std::source_location::current()};
+    return runtime::sharding::load_shards(to, versions(path), path, next_era);
   }
   std::vector<std::uint32_t> recreate(std::vector<std::uint32_t> const& shards,
                                       std::string const& path, std::uint64_t era_floor,
                                       bool allows_other_cluster) const {
-    sharding::image_transfer to{runner_, {}, std::source_location::current()};
-    return sharding::recreate_shards(to, shards, path, era_floor, allows_other_cluster);
+    runtime::sharding::image_transfer to{runner_, {}, std::source_location::current()};
+    return runtime::sharding::recreate_shards(to, shards, path, era_floor, allows_other_cluster);
   }
-  sharding::transaction_review review() const { return sharding::transaction_review{runner_}; }
+  runtime::sharding::transaction_review review() const {
+    return runtime::sharding::transaction_review{runner_};
+  }
 
  private:
   /// The response to `leader_query`.
   struct leader_report {
     bool has_value = false;
     node_id node;
-    sharding::machine_versions versions;
+    runtime::sharding::machine_versions versions;
   };
 
-  sharding::shard_calls& router() const { return static_cast<sharded_host&>(host()).router(); }
-  reply<void> record(sharding::metadata::command const& request) const {
-    return sharding::wait_for_step<void>(runner_, {}, [&](auto const& then) {
-      sharding::metadata::admin_request{router(), {}}.change(request, then);
+  runtime::sharding::shard_calls& router() const {
+    return static_cast<runtime::sharded_host&>(host()).router();
+  }
+  reply<void> record(runtime::sharding::metadata::command const& request) const {
+    return runtime::sharding::wait_for_step<void>(runner_, {}, [&](auto const& then) {
+      runtime::sharding::metadata::admin_request{router(), {}}.change(request, then);
     });
   }
   /// From the metadata group, or else from one node.
-  reply<cluster_status> placement(sharding::node_view const& seen) const {
+  reply<cluster_status> placement(runtime::sharding::node_view const& seen) const {
     auto const agreed = shard_admin::status();
     auto found = agreed ? agreed
-                        : sharding::metadata::read_status(
-                              sharding::to_bytes(sharding::metadata::map_report{true, 0, seen.map}),
+                        : runtime::sharding::metadata::read_status(
+                              runtime::sharding::to_bytes(
+                                  runtime::sharding::metadata::map_report{true, 0, seen.map}),
                               seen.health);
     if (!found) return found;
     cluster_status now = *std::move(found);
@@ -157,13 +165,13 @@ class sharded_admin final : public admin_backend, private host_runner, private s
       each.is_lost = std::ranges::count(seen.lost_nodes, node_id{each.id}) != 0;
     return now;
   }
-  sharding::machine_versions versions(std::string const& path) const {
-    return sharding::backup_step(path, "connecting", review().view()).versions;
+  runtime::sharding::machine_versions versions(std::string const& path) const {
+    return runtime::sharding::backup_step(path, "connecting", review().view()).versions;
   }
-  reply<leader_report> ask_leader(sharding::group_id group) const {
-    return sharding::wait_for_step<leader_report>(runner_, {}, [&](auto const& then) {
-      router().send(group, delivery::question, sharding::leader_query, {},
-                    [then](call_status status, sharding::byte_view bytes) {
+  reply<leader_report> ask_leader(runtime::sharding::group_id group) const {
+    return runtime::sharding::wait_for_step<leader_report>(runner_, {}, [&](auto const& then) {
+      router().send(group, delivery::question, runtime::sharding::leader_query, {},
+                    [then](call_status status, runtime::sharding::byte_view bytes) {
                       if (status != call_status::done) return then(status);
                       auto report = synod::decode<leader_report>(bytes);
                       report ? then(*std::move(report)) : then(call_status::not_understood);
@@ -171,7 +179,7 @@ class sharded_admin final : public admin_backend, private host_runner, private s
     });
   }
 
-  sharding::transaction_runner runner_;
+  runtime::sharding::transaction_runner runner_;
 };
 
 }  // namespace synod::inline SYNOD_ABI::adapters::detail

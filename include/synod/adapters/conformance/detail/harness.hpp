@@ -136,7 +136,7 @@ class harness {
   }
   lease long_lease() const { return expect_done(mine.lease(seconds(60)), "lease"); }
   bool is_free(std::string const& lock) const {
-    auto const taken = co::mutex{other, lock}.try_lock(patient);
+    auto const taken = coordination::mutex{other, lock}.try_lock(patient);
     if (!taken) expect(taken, call_status::busy, "try_lock");
     return taken.done();
   }

@@ -46,7 +46,7 @@ inline void names_are_independent(harness const& at) {
                                 std::string("a\0\xff", 3)}) {
     auto taken = co::mutex{at.mine, at.name(each)}.try_lock(at.patient);
     if (taken.status() == call_status::invalid_argument && each != "a" && each != "ab") continue;
-    held.push_back(expect_done(std::move(taken), "try_lock of " + single_line(each)));
+    held.push_back(expect_done(std::move(taken), "try_lock of " + runtime::single_line(each)));
   }
   for (auto const& each : held) expect(!at.is_free(each.token().name), "each name stays locked");
   if (at.mine.counters)

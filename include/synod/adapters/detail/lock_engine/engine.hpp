@@ -75,7 +75,7 @@ class engine {
     });
   }
 
-  client_loop loop;
+  runtime::client_loop loop;
   environment in;
   std::unique_ptr<server_api> server;
   claim_table claims{in, *server};

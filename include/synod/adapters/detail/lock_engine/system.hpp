@@ -134,13 +134,14 @@ class server_api {
   virtual task<reply<duration>> negotiate_ttl(call_scope&, duration requested) = 0;
 
   virtual reply<claim_ptr> make_lock(lock_request const&) = 0;
-  virtual task<reply<std::optional<leader_info>>> get_holder(call_scope&,
-                                                             lock_calls::get_holder const&) = 0;
+  virtual task<reply<std::optional<leader_info>>> get_holder(
+      call_scope&, coordination::lock_calls::get_holder const&) = 0;
 
-  virtual reply<claim_ptr> make_registration(registry_calls::add const&, duration) {
+  virtual reply<claim_ptr> make_registration(coordination::registry_calls::add const&, duration) {
     return call_status::not_supported;
   }
-  virtual task<reply<instance_list>> list(call_scope&, registry_calls::list const&) = 0;
+  virtual task<reply<instance_list>> list(call_scope&,
+                                          coordination::registry_calls::list const&) = 0;
 
   virtual task<reply<versioned_text>> read_counter(call_scope&, std::string const&) {
     co_return call_status::not_supported;

@@ -197,7 +197,7 @@ class http_api {
     }
     text.resize(std::min(text.find_last_not_of("\r\n") + 1, std::size_t{400}));
     in.errors.report(endpoints_[endpoint].name + ": " + what + (text.empty() ? "" : ": ") +
-                     single_line(text));
+                     runtime::single_line(text));
   }
 
  private:

@@ -98,7 +98,7 @@ class http_transfers {
     if (!multi_) throw std::bad_alloc{};
     ::curl_multi_setopt(multi_.get(), CURLMOPT_MAXCONNECTS,
                         static_cast<long>(std::min(max_watches, std::size_t{10'000}) + 16));
-    blocked_signals const inherited;
+    runtime::blocked_signals const inherited;
     thread_ = std::thread([this] { run(); });
   }
   http_transfers(http_transfers const&) = delete;

@@ -38,7 +38,7 @@ struct redis_engine {
     });
   }
 
-  client_loop loop;
+  runtime::client_loop loop;
   redis_session session;
   redis_claims claims{loop, session};
 };

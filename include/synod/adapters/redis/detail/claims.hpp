@@ -27,7 +27,8 @@ class redis_claims {
   template <class T>
   using completion = synod::detail::completion<T>;
 
-  redis_claims(client_loop& loop, redis_session& session) : loop_(loop), session_(session) {
+  redis_claims(runtime::client_loop& loop, redis_session& session)
+      : loop_(loop), session_(session) {
     session.before_hello = [this](redis_command& hello) { list_leases(hello); };
     session.after_hello = [this](redis_response const& hello) { on_connected(hello); };
   }
@@ -259,7 +260,7 @@ class redis_claims {
     for (auto const& id : claim_ids()) poll(id);
   }
 
-  client_loop& loop_;
+  runtime::client_loop& loop_;
   redis_session& session_;
   std::shared_ptr<redis_connection> subscriber_;
   std::map<std::string, lease_term> leases_;

@@ -58,7 +58,7 @@ class redis_connection : public std::enable_shared_from_this<redis_connection> {
   using handler = std::function<void(redis_response const&)>;
   using failure_handler = std::function<void(std::string const&)>;
 
-  redis_connection(client_loop& loop, duration timeout, failure_handler on_failure,
+  redis_connection(runtime::client_loop& loop, duration timeout, failure_handler on_failure,
                    handler on_message = {})
       : clock_(loop.clock()),
         timeout_(timeout),
@@ -75,12 +75,14 @@ class redis_connection : public std::enable_shared_from_this<redis_connection> {
     std::string tls_error;
     if (options.tls) tls_ = options.tls(at.host, tls_error);
     lookup_.start(
-        at.host, at.port, [this, tls_error, lacks_tls = options.tls && !tls_](lookup_result found) {
+        at.host, at.port,
+        [this, tls_error, lacks_tls = options.tls && !tls_](runtime::lookup_result found) {
           if (lacks_tls) return fail("TLS: " + tls_error);
-          if (found.failed) return fail(socket_error_text(found.failed));
+          if (found.failed) return fail(runtime::socket_error_text(found.failed));
           connector_.start(std::move(found.endpoints), std::chrono::nanoseconds(timeout_.ns),
                            [this](error_code failed, tcp::socket socket) {
-                             failed ? fail(socket_error_text(failed)) : start(std::move(socket));
+                             failed ? fail(runtime::socket_error_text(failed))
+                                    : start(std::move(socket));
                            });
         });
   }
@@ -119,7 +121,7 @@ class redis_connection : public std::enable_shared_from_this<redis_connection> {
     socket_ = std::move(socket);
     error_code ignored;
     socket_.set_option(tcp::no_delay(true), ignored);
-    enable_keep_alive(socket_);
+    runtime::enable_keep_alive(socket_);
     read();
     write();
   }
@@ -174,17 +176,17 @@ class redis_connection : public std::enable_shared_from_this<redis_connection> {
   }
   void write_rest() {
     auto then = [self = shared_from_this()](error_code failed, std::size_t bytes) {
-      if (failed) return self->fail(socket_error_text(failed));
+      if (failed) return self->fail(runtime::socket_error_text(failed));
       self->writing_.erase(0, bytes).empty() ? self->write() : self->write_rest();
     };
-    socket_.async_write_some(boost::asio::buffer(writing_), any_handler{std::move(then)});
+    socket_.async_write_some(boost::asio::buffer(writing_), runtime::any_handler{std::move(then)});
   }
 
   void read() {
     auto then = [self = shared_from_this()](error_code failed, std::size_t bytes) {
       failed ? self->fail("connection lost: " + failed.message()) : self->receive(bytes);
     };
-    socket_.async_read_some(boost::asio::buffer(input_), any_handler{std::move(then)});
+    socket_.async_read_some(boost::asio::buffer(input_), runtime::any_handler{std::move(then)});
   }
   void receive(std::size_t bytes) {
     if (!tls_) return parse({input_.data(), bytes});
@@ -238,8 +240,8 @@ class redis_connection : public std::enable_shared_from_this<redis_connection> {
   instant was_slow_at_ = clock_.now();
   failure_handler on_failure_;
   handler on_message_;
-  name_lookup lookup_;
-  tcp_connector connector_;
+  runtime::name_lookup lookup_;
+  runtime::tcp_connector connector_;
   tcp::socket socket_;
   std::unique_ptr<::redisReader, void (*)(::redisReader*)> reader_{::redisReaderCreate(),
                                                                    &::redisReaderFree};

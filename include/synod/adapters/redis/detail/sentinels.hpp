@@ -44,7 +44,7 @@ inline std::vector<peer_address> sentinel_addresses(redis_sentinel const& settin
 /// the loop's thread.
 class redis_sentinels {
  public:
-  redis_sentinels(client_loop& loop, redis_options const& options)
+  redis_sentinels(runtime::client_loop& loop, redis_options const& options)
       : loop_(loop), options_(options) {
     for (peer_address const& each : sentinel_addresses(*options.sentinel))
       members_.push_back({each});
@@ -131,7 +131,7 @@ class redis_sentinels {
     if (std::exchange(primary_, chosen) != chosen) on_change(chosen);
   }
 
-  client_loop& loop_;
+  runtime::client_loop& loop_;
   redis_options const& options_;
   std::vector<member> members_;
   std::optional<peer_address> primary_;

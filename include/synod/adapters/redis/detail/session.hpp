@@ -48,7 +48,7 @@ class redis_session {
  public:
   using completion = synod::detail::completion<redis_response>;
 
-  redis_session(client_loop& loop, redis_options chosen, peer_address address)
+  redis_session(runtime::client_loop& loop, redis_options chosen, peer_address address)
       : options(std::move(chosen)), loop_(loop), address_(std::move(address)) {
     if (options.sentinel) sentinels_.emplace(loop, options);
   }
@@ -321,7 +321,7 @@ class redis_session {
     if (options.events) options.events("redis " + name + ": " + event);
   }
 
-  client_loop& loop_;
+  runtime::client_loop& loop_;
   peer_address address_;
   std::optional<redis_sentinels> sentinels_;
   synod::detail::scheduler::timer reconnection_;

@@ -16,7 +16,7 @@
 #include "synod/runtime/calls/outstanding/slot_table.hpp"
 #include "synod/runtime/calls/parked_queries.hpp"
 
-namespace synod::inline SYNOD_ABI::detail::outstanding {
+namespace synod::inline SYNOD_ABI::runtime::outstanding {
 
 /// Invariant: a slot in flight has one open attempt, either recent or parked. Numbers are
 /// consecutive and never reused, so a late or repeated answer matches nothing.
@@ -112,6 +112,6 @@ class attempt_table {
   std::vector<ticket> cancelled_;
 };
 
-}  // namespace synod::inline SYNOD_ABI::detail::outstanding
+}  // namespace synod::inline SYNOD_ABI::runtime::outstanding
 
 #include "synod/base/detail/restore_macros.inc"

@@ -14,7 +14,7 @@
 #include "synod/base/time.hpp"
 #include "synod/runtime/calls/outstanding/open_calls.hpp"
 
-namespace synod::inline SYNOD_ABI::detail::outstanding {
+namespace synod::inline SYNOD_ABI::runtime::outstanding {
 
 /// Invariant: the next scan is due within `resolution`, and by each deadline plus its leeway.
 class call_expiry {
@@ -126,6 +126,6 @@ class call_expiry {
   std::uint64_t sent_by_last_scan_ = 0;  // the next one parks the queries below this number
 };
 
-}  // namespace synod::inline SYNOD_ABI::detail::outstanding
+}  // namespace synod::inline SYNOD_ABI::runtime::outstanding
 
 #include "synod/base/detail/restore_macros.inc"

@@ -12,7 +12,7 @@
 #include "synod/replica/answer.hpp"
 #include "synod/runtime/calls/outstanding/open_calls.hpp"
 
-namespace synod::inline SYNOD_ABI::detail::outstanding {
+namespace synod::inline SYNOD_ABI::runtime::outstanding {
 
 /// Invariant: a command that may be in a log is sent again only under the same session and number,
 /// or as `entry_at_least_once`, and never ends as rejected.
@@ -140,6 +140,6 @@ class call_receiver {
   std::size_t first_response_bytes_ = 0;
 };
 
-}  // namespace synod::inline SYNOD_ABI::detail::outstanding
+}  // namespace synod::inline SYNOD_ABI::runtime::outstanding
 
 #include "synod/base/detail/restore_macros.inc"

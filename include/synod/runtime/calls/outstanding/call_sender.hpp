@@ -18,7 +18,7 @@
 #include "synod/machine/session_commands.hpp"
 #include "synod/runtime/calls/outstanding/open_calls.hpp"
 
-namespace synod::inline SYNOD_ABI::detail::outstanding {
+namespace synod::inline SYNOD_ABI::runtime::outstanding {
 
 /// Invariant: the attempts in the batch have consecutive numbers. An order has one round in flight,
 /// which begins with its first unfinished call and has only commands or only queries.
@@ -301,6 +301,6 @@ class call_sender {
   bool lacks_session_ = false;      // the commands of orders need one more
 };
 
-}  // namespace synod::inline SYNOD_ABI::detail::outstanding
+}  // namespace synod::inline SYNOD_ABI::runtime::outstanding
 
 #include "synod/base/detail/restore_macros.inc"

@@ -20,7 +20,7 @@
 #include "synod/runtime/calls/outstanding/slot_table.hpp"
 #include "synod/runtime/calls/session_pool.hpp"
 
-namespace synod::inline SYNOD_ABI::detail::outstanding {
+namespace synod::inline SYNOD_ABI::runtime::outstanding {
 
 /// Invariant: `command_bytes` covers the commands that were added and not yet reported.
 struct call_outcomes {
@@ -189,6 +189,6 @@ class open_calls {
   }
 };
 
-}  // namespace synod::inline SYNOD_ABI::detail::outstanding
+}  // namespace synod::inline SYNOD_ABI::runtime::outstanding
 
 #include "synod/base/detail/restore_macros.inc"

@@ -15,7 +15,7 @@
 #include "synod/runtime/calls/outstanding/slot_table.hpp"
 #include "synod/runtime/calls/send_window.hpp"
 
-namespace synod::inline SYNOD_ABI::detail::outstanding {
+namespace synod::inline SYNOD_ABI::runtime::outstanding {
 
 /// Invariant: a refusal stops sending until `pause_if_refused` has turned it into a pause. Renewals
 /// and other requests never pause each other.
@@ -80,6 +80,6 @@ class send_pacing {
   bool is_renewal_refused_ = false;
 };
 
-}  // namespace synod::inline SYNOD_ABI::detail::outstanding
+}  // namespace synod::inline SYNOD_ABI::runtime::outstanding
 
 #include "synod/base/detail/restore_macros.inc"

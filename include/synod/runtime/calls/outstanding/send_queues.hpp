@@ -12,7 +12,7 @@
 #include "synod/base/byte_queue.hpp"
 #include "synod/runtime/calls/outstanding/slot_table.hpp"
 
-namespace synod::inline SYNOD_ABI::detail::outstanding {
+namespace synod::inline SYNOD_ABI::runtime::outstanding {
 
 /// Invariant: a slot is in at most one queue, and in none while it is in flight or free.
 struct send_queues {
@@ -46,6 +46,6 @@ struct send_queues {
   }
 };
 
-}  // namespace synod::inline SYNOD_ABI::detail::outstanding
+}  // namespace synod::inline SYNOD_ABI::runtime::outstanding
 
 #include "synod/base/detail/restore_macros.inc"

@@ -14,7 +14,7 @@
 #include "synod/runtime/calls/send_window.hpp"
 #include "synod/service/outstanding_call.hpp"
 
-namespace synod::inline SYNOD_ABI::detail::outstanding {
+namespace synod::inline SYNOD_ABI::runtime::outstanding {
 
 inline constexpr std::size_t none = call_orders::none;
 inline constexpr std::size_t request_head = 64;  ///< more than a session adds to a command
@@ -106,6 +106,6 @@ class slot_table {
   std::vector<std::size_t> active_;
 };
 
-}  // namespace synod::inline SYNOD_ABI::detail::outstanding
+}  // namespace synod::inline SYNOD_ABI::runtime::outstanding
 
 #include "synod/base/detail/restore_macros.inc"

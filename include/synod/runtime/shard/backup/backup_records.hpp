@@ -20,7 +20,7 @@
 #include "synod/runtime/shard/base/machine_program.hpp"
 #include "synod/store/detail/backup_format.hpp"
 
-namespace synod::inline SYNOD_ABI::detail::sharding {
+namespace synod::inline SYNOD_ABI::runtime::sharding {
 
 inline constexpr std::string_view sharded_backup_protocol = "sharded";
 inline constexpr std::uint32_t sharded_backup_version = 2;  // 1 unless shards are missing
@@ -73,7 +73,7 @@ class backup_record_writer {
   }
 
  private:
-  backup_encoder frames_;
+  detail::backup_encoder frames_;
 };
 
 struct image_chunk {
@@ -123,7 +123,7 @@ class backup_record_reader {
     while (shard_ < manifest_.image_bytes.size() && manifest_.image_bytes[shard_] == 0) ++shard_;
   }
   char const* read_manifest(byte_view bytes) {
-    byte_reader from{bytes};
+    detail::byte_reader from{bytes};
     std::uint32_t version = 0;
     if (!from.get(version) || version == 0) return inconsistent;
     if (version > sharded_backup_version) return "the backup format is too new for this program";
@@ -140,6 +140,6 @@ class backup_record_reader {
   char const* problem_ = nullptr;
 };
 
-}  // namespace synod::inline SYNOD_ABI::detail::sharding
+}  // namespace synod::inline SYNOD_ABI::runtime::sharding
 
 #include "synod/base/detail/restore_macros.inc"

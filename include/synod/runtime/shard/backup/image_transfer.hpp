@@ -21,7 +21,7 @@
 #include "synod/runtime/shard/calls/transaction_review.hpp"
 #include "synod/runtime/shard/transactions/transaction_runner.hpp"
 
-namespace synod::inline SYNOD_ABI::detail::sharding {
+namespace synod::inline SYNOD_ABI::runtime::sharding {
 
 /// Every function blocks, and has the whole timeout. Call `connect` first.
 class image_transfer {
@@ -121,7 +121,7 @@ class image_transfer {
           shard, delivery::question,
           request_bytes(pinned_image{image_step::pin, image_, held->id(), silent_seconds}),
           options_, [done](call_status status, byte_view response) {
-            status = status == call_status::done ? status_in(response) : status;
+            status = status == call_status::done ? detail::status_in(response) : status;
             done(status == call_status::done ? reply<std::uint8_t>{std::uint8_t{0}} : status);
           });
     });
@@ -198,7 +198,7 @@ class image_transfer {
     bool const is_pinned = kept == kept_images::pinned;
     byte_string const request = is_pinned ? request_bytes(pinned_image{image_step::release, image_})
                                           : request_bytes(drop_image{image_});
-    (void)on_each<bool>([&](group_id shard, completion<bool> const& done) {
+    (void)on_each<bool>([&](group_id shard, detail::completion<bool> const& done) {
       runner_.calls().send(shard, is_pinned ? delivery::question : delivery::exactly_once, request,
                            options_, [done](call_status, byte_view) { done(true); });
     });
@@ -206,16 +206,17 @@ class image_transfer {
   reply<void> command(group_id shard, data_request const& request) {
     kept_ = kept_images::replicated;
     return wait<void>([&](auto const& then) {
-      runner_.calls().send(shard, delivery::exactly_once, request_bytes(request), options_,
-                           [then](call_status status, byte_view response) {
-                             then(status == call_status::done ? status_in(response) : status);
-                           });
+      runner_.calls().send(
+          shard, delivery::exactly_once, request_bytes(request), options_,
+          [then](call_status status, byte_view response) {
+            then(status == call_status::done ? detail::status_in(response) : status);
+          });
     });
   }
   /// Repeats the query while the node is `busy` with it.
   template <class T>
   reply<T> poll(group_id shard, data_request const& request) {
-    scheduler& clock = runner_.calls().clock();
+    detail::scheduler& clock = runner_.calls().clock();
     instant const until =
         clock.now() + options_.timeout.value_or(runner_.calls().default_timeout());
     do {
@@ -224,7 +225,7 @@ class image_transfer {
                              decode_one(then));
       });
       if (response.status() != call_status::busy) return response;
-      (void)wait<bool>([&](completion<bool> const& then) {
+      (void)wait<bool>([&](detail::completion<bool> const& then) {
         clock.start_timer(clock.now() + poll_interval, [then](bool is_due) { then(is_due); });
       });
     } while (clock.now() < until);
@@ -236,7 +237,10 @@ class image_transfer {
     return wait<std::vector<T>>([&](auto const& then) {
       gather<T>(
           shards_.size(),
-          [&](std::size_t place, completion<T> const& done) { start(shards_[place], done); }, then);
+          [&](std::size_t place, detail::completion<T> const& done) {
+            start(shards_[place], done);
+          },
+          then);
     });
   }
   template <class T, class Step>
@@ -254,6 +258,6 @@ class image_transfer {
   kept_images kept_ = kept_images::none;
 };
 
-}  // namespace synod::inline SYNOD_ABI::detail::sharding
+}  // namespace synod::inline SYNOD_ABI::runtime::sharding
 
 #include "synod/base/detail/restore_macros.inc"

@@ -14,7 +14,7 @@
 #include "synod/base/detail/hook_probe.hpp"
 #include "synod/service/transaction_types.hpp"
 
-namespace synod::inline SYNOD_ABI::detail::sharding {
+namespace synod::inline SYNOD_ABI::runtime::sharding {
 
 template <class Key>
 concept text_key =
@@ -76,31 +76,31 @@ bool all_keys(auto const& call, auto const& is_right) {
 enum class key_source : std::uint8_t { argument, call, either, nowhere };
 
 template <class Call>
-consteval sharded_call_hook::id key_mistake(key_source source) {
-  using hook = sharded_call_hook;
+consteval detail::sharded_call_hook::id key_mistake(key_source source) {
+  using hook = detail::sharded_call_hook;
   if (SYNOD_HAS_MEMBER(hook, Call, shard_key, declares_key<Call>)) return hook::shard_key;
   if (!declares_key<Call>) return source == key_source::call ? hook::bad_no_key : hook::none;
   if (source == key_source::argument) return hook::bad_second_key;
   return source == key_source::nowhere ? hook::bad_query_all : hook::none;
 }
 
-template <sharded_call_hook::id Wrong, class... Calls>
+template <detail::sharded_call_hook::id Wrong, class... Calls>
 struct call_report {
-  static_assert(is_not(Wrong, sharded_call_hook::bad_unlisted),
+  static_assert(detail::is_not(Wrong, detail::sharded_call_hook::bad_unlisted),
                 "the machine does not name this in its list of `calls`");
-  static_assert(is_not(Wrong, sharded_call_hook::bad_participant),
+  static_assert(detail::is_not(Wrong, detail::sharded_call_hook::bad_participant),
                 "transact: a command needs the members prepare, commit and abort, each taking "
                 "(synod::transaction, Command const&)");
-  static_assert(is_not(Wrong, sharded_call_hook::shard_key),
+  static_assert(detail::is_not(Wrong, detail::sharded_call_hook::shard_key),
                 "sharded: write `std::string_view shard_key() const`, which may also return a "
                 "std::string");
-  static_assert(is_not(Wrong, sharded_call_hook::bad_no_key),
+  static_assert(detail::is_not(Wrong, detail::sharded_call_hook::bad_no_key),
                 "sharded: this call declares no key. Give it `std::string_view shard_key() const`, "
                 "or write call(key, c) or synod::on(key, c)");
-  static_assert(is_not(Wrong, sharded_call_hook::bad_second_key),
+  static_assert(detail::is_not(Wrong, detail::sharded_call_hook::bad_second_key),
                 "sharded: this call declares its key, so give no other: write call(c), "
                 "transact(c, ...) or synod::on(c)");
-  static_assert(is_not(Wrong, sharded_call_hook::bad_query_all),
+  static_assert(detail::is_not(Wrong, detail::sharded_call_hook::bad_query_all),
                 "query_all: this query declares a key, which is in one shard: write call(q)");
 };
 template <class Call, key_source Source>
@@ -120,4 +120,4 @@ keyed_call<std::remove_cvref_t<Call>> with_own_key(Call&& call) {
   }
 }
 
-}  // namespace synod::inline SYNOD_ABI::detail::sharding
+}  // namespace synod::inline SYNOD_ABI::runtime::sharding

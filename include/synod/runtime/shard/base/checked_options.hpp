@@ -16,7 +16,7 @@
 #include "synod/runtime/shard/base/placement.hpp"
 #include "synod/service/sharded_options.hpp"
 
-namespace synod::inline SYNOD_ABI::detail::sharding {
+namespace synod::inline SYNOD_ABI::runtime::sharding {
 
 /// The parsed form of `sharded_options`.
 struct node_addresses {
@@ -29,8 +29,8 @@ struct node_addresses {
 
 inline void check_ranges(sharded_options const& o) {
   auto const within = [](char const* option, std::uint64_t value, std::uint64_t most = UINT64_MAX) {
-    if (value == 0) adapters::detail::refuse(option, "must not be zero");
-    if (value > most) adapters::detail::refuse(option, "is more than " + std::to_string(most));
+    if (value == 0) runtime::refuse(option, "must not be zero");
+    if (value > most) runtime::refuse(option, "is more than " + std::to_string(most));
   };
   within("id", o.id, UINT32_MAX);
   within("shards", o.shards, max_shards);
@@ -49,13 +49,12 @@ inline void check_ranges(sharded_options const& o) {
 
 /// Throws `service_error`.
 inline node_addresses check_options(sharded_options const& o) {
-  using adapters::detail::read_address;
-  using adapters::detail::refuse;
+  using runtime::read_address;
+  using runtime::refuse;
   check_ranges(o);
-  adapters::detail::check_node_options(adapters::detail::fitted_to_memory(o));
+  runtime::check_node_options(runtime::fitted_to_memory(o));
   std::vector<map_node> nodes;
-  if (auto const failed = parse_nodes(o.peers, nodes))
-    throw adapters::detail::blame("peers", *failed);
+  if (auto const failed = parse_nodes(o.peers, nodes)) throw runtime::blame("peers", *failed);
   auto const self = std::find_if(nodes.begin(), nodes.end(),
                                  [&](map_node const& each) { return each.id.value == o.id; });
   if (self == nodes.end()) refuse("id", "node " + std::to_string(o.id) + " is not among the peers");
@@ -76,6 +75,6 @@ inline node_addresses check_options(sharded_options const& o) {
   return parsed;
 }
 
-}  // namespace synod::inline SYNOD_ABI::detail::sharding
+}  // namespace synod::inline SYNOD_ABI::runtime::sharding
 
 #include "synod/base/detail/restore_macros.inc"

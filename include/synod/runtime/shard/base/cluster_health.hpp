@@ -12,7 +12,7 @@
 #include "synod/base/abi.hpp"
 #include "synod/runtime/shard/base/shard_map.hpp"
 
-namespace synod::inline SYNOD_ABI::detail::sharding {
+namespace synod::inline SYNOD_ABI::runtime::sharding {
 
 /// `is_up` takes a node ID.
 bool has_majority(shard_map const& map, group_id group, auto const& is_up) {
@@ -72,6 +72,6 @@ struct cluster_health {
   }
 };
 
-}  // namespace synod::inline SYNOD_ABI::detail::sharding
+}  // namespace synod::inline SYNOD_ABI::runtime::sharding
 
 #include "synod/base/detail/restore_macros.inc"

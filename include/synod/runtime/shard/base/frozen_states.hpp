@@ -13,7 +13,7 @@
 
 #include "synod/base/abi.hpp"
 
-namespace synod::inline SYNOD_ABI::detail::sharding {
+namespace synod::inline SYNOD_ABI::runtime::sharding {
 
 /// Runs `work` in another thread, and afterwards `then` in the node's.
 using background_runner =
@@ -83,6 +83,6 @@ class frozen_states {
   std::shared_ptr<bool> alive_ = std::make_shared<bool>();
 };
 
-}  // namespace synod::inline SYNOD_ABI::detail::sharding
+}  // namespace synod::inline SYNOD_ABI::runtime::sharding
 
 #include "synod/base/detail/restore_macros.inc"

@@ -22,11 +22,11 @@
 #include "synod/runtime/shard/base/ids.hpp"
 #include "synod/service/transaction_types.hpp"
 
-namespace synod::inline SYNOD_ABI::detail {
+namespace synod::inline SYNOD_ABI::runtime {
 class any_typed_machine;
-}  // namespace synod::inline SYNOD_ABI::detail
+}  // namespace synod::inline SYNOD_ABI::runtime
 
-namespace synod::inline SYNOD_ABI::detail::sharding {
+namespace synod::inline SYNOD_ABI::runtime::sharding {
 
 /// A query that every group responds to as to `session_verb::list_limits`.
 inline constexpr std::array limits_query{std::byte{0xff}};
@@ -48,7 +48,7 @@ class group_state {
   virtual error halted() const noexcept { return {}; }
   virtual std::uint64_t fingerprint() const noexcept = 0;
   virtual void save(std::vector<std::byte>& out) const = 0;
-  virtual void write_to(chunk_writer& to) const {
+  virtual void write_to(detail::chunk_writer& to) const {
     std::vector<std::byte> all;
     save(all);
     to.copy(all);
@@ -61,7 +61,9 @@ class group_state {
   virtual result<std::unique_ptr<group_state>> restored(byte_view saved) const = 0;
   virtual void era_began(context const&, era const&) noexcept {}
   virtual void visit_limits(limit_visitor const&) {}
-  virtual std::size_t call_kind(byte_view command) const noexcept { return kind_of_bytes(command); }
+  virtual std::size_t call_kind(byte_view command) const noexcept {
+    return detail::kind_of_bytes(command);
+  }
   virtual bool allowed_when_full(byte_view /*command*/) const { return true; }
   /// Whether the divergence alarm lets this command or query pass.
   virtual bool serves_under_alarm(byte_view /*request*/) const { return true; }
@@ -91,6 +93,6 @@ class group_state {
 using state_factory =
     std::function<std::unique_ptr<group_state>(group_id shard, std::uint32_t shards)>;
 
-}  // namespace synod::inline SYNOD_ABI::detail::sharding
+}  // namespace synod::inline SYNOD_ABI::runtime::sharding
 
 #include "synod/base/detail/restore_macros.inc"

@@ -14,7 +14,7 @@
 #include "synod/runtime/shard/base/ids.hpp"
 #include "synod/store/log_store.hpp"
 
-namespace synod::inline SYNOD_ABI::detail::sharding {
+namespace synod::inline SYNOD_ABI::runtime::sharding {
 
 /// A concrete `snapshot_store` and `fallible_store` for one replica. Its `bootstrap` and `recover`
 /// do not wait for the disk, and its `next_completion` is set only while a completion is ready.
@@ -64,6 +64,6 @@ class group_storage {
   virtual std::uint64_t awaited_write() const = 0;
 };
 
-}  // namespace synod::inline SYNOD_ABI::detail::sharding
+}  // namespace synod::inline SYNOD_ABI::runtime::sharding
 
 #include "synod/base/detail/restore_macros.inc"

@@ -12,7 +12,7 @@
 #include "synod/base/ids.hpp"
 #include "synod/quorum/membership.hpp"
 
-namespace synod::inline SYNOD_ABI::detail::sharding {
+namespace synod::inline SYNOD_ABI::runtime::sharding {
 
 using byte_view = std::span<std::byte const>;
 
@@ -48,6 +48,6 @@ bool has_quorum(membership const& who, auto const& is_up) {
   return !who.members.empty() && who.quorum().is_quorum(reached);
 }
 
-}  // namespace synod::inline SYNOD_ABI::detail::sharding
+}  // namespace synod::inline SYNOD_ABI::runtime::sharding
 
 #include "synod/base/detail/restore_macros.inc"

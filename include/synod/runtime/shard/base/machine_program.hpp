@@ -16,7 +16,7 @@
 #include "synod/machine/typed_machine.hpp"
 #include "synod/reflect/fingerprint.hpp"
 
-namespace synod::inline SYNOD_ABI::detail::sharding {
+namespace synod::inline SYNOD_ABI::runtime::sharding {
 
 /// Of a state machine, and then of each of its parts.
 using machine_versions = std::vector<machine_version>;
@@ -32,24 +32,25 @@ inline bool extends(machine_versions const& newer, machine_versions const& older
 
 /// Where `own` does not extend `other`, after a colon; empty if that is not in their types.
 inline std::string mismatch_text(machine_versions const& own, machine_versions const& other,
-                                 program_types types = {}) {
+                                 detail::program_types types = {}) {
   std::string text;
   for (std::size_t n = 0; text.empty() && n < std::min(own.size(), other.size()); ++n)
-    text = version_mismatch(own[n], other[n], types, n);
+    text = detail::version_mismatch(own[n], other[n], types, n);
   return text;
 }
 
 /// Null if there is no such call.
 inline struct_layout const* find_call(machine_versions const& in, std::size_t number) noexcept {
-  std::size_t const list = number / numbers_per_list;
-  std::size_t const place = number % numbers_per_list;
+  std::size_t const list = number / detail::numbers_per_list;
+  std::size_t const place = number % detail::numbers_per_list;
   return list < in.size() && place < in[list].calls.size() ? &in[list].calls[place] : nullptr;
 }
 
 struct machine_program {
   std::uint64_t signature = 0;  ///< a hash of the rest, without schemas
   machine_versions versions{};
-  std::vector<call_number> transactional{};  ///< the commands with prepare, commit and abort
+  std::vector<detail::call_number>
+      transactional{};  ///< the commands with prepare, commit and abort
 
   /// Whether the two execute alike whatever both know.
   bool agrees_with(machine_program const& other) const noexcept {
@@ -58,9 +59,11 @@ struct machine_program {
     }
     return !lacks_hooks_of(other) && !other.lacks_hooks_of(*this);
   }
-  bool has_schemas() const noexcept { return !versions.empty() && schema_of(versions.front()); }
+  bool has_schemas() const noexcept {
+    return !versions.empty() && detail::schema_of(versions.front());
+  }
   bool lacks_hooks_of(machine_program const& other) const noexcept {
-    return std::ranges::any_of(other.transactional, [this](call_number number) {
+    return std::ranges::any_of(other.transactional, [this](detail::call_number number) {
       struct_layout const* const own = find_call(versions, number);
       return own != nullptr && !own->is_retired && std::ranges::count(transactional, number) == 0;
     });
@@ -69,8 +72,8 @@ struct machine_program {
 
 /// `hooks`: whether each call is transactional.
 inline std::uint64_t signature_of(machine_versions versions, auto const& hooks) {
-  for (machine_version& each : versions) drop_schema(each);
-  fingerprint_fold fold;
+  for (machine_version& each : versions) detail::drop_schema(each);
+  detail::fingerprint_fold fold;
   fold.add(versions);
   fold.add(hooks);
   return fold.value();
@@ -82,7 +85,7 @@ struct local_program : machine_program {
 
   /// The same source under protocol 8 (replay/first_signature.hpp). Clients present its signature.
   machine_program released;
-  program_types types;
+  detail::program_types types;
 };
 
 /// What a node asks the shards that it leads to log.
@@ -93,6 +96,6 @@ struct version_goal {
   bool is_original = true;    ///< both are what the service was created with
 };
 
-}  // namespace synod::inline SYNOD_ABI::detail::sharding
+}  // namespace synod::inline SYNOD_ABI::runtime::sharding
 
 #include "synod/base/detail/restore_macros.inc"

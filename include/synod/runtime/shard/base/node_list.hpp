@@ -17,7 +17,7 @@
 #include "synod/service/detail/service_error.hpp"
 #include "synod/wire/peer_address.hpp"
 
-namespace synod::inline SYNOD_ABI::detail::sharding {
+namespace synod::inline SYNOD_ABI::runtime::sharding {
 
 /// Returns the error, if any.
 inline std::optional<std::string> parse_node_attribute(std::string_view name,
@@ -112,6 +112,6 @@ inline std::vector<std::string> disagreements(std::vector<map_node> const& peers
   return found;
 }
 
-}  // namespace synod::inline SYNOD_ABI::detail::sharding
+}  // namespace synod::inline SYNOD_ABI::runtime::sharding
 
 #include "synod/base/detail/restore_macros.inc"

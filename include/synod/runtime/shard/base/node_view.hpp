@@ -16,7 +16,7 @@
 #include "synod/runtime/shard/base/cluster_health.hpp"
 #include "synod/runtime/shard/base/machine_program.hpp"
 
-namespace synod::inline SYNOD_ABI::detail::sharding {
+namespace synod::inline SYNOD_ABI::runtime::sharding {
 
 /// The first node that gets it responds, whichever group it is for.
 inline constexpr std::array node_view_query{std::byte{0xfd}};
@@ -47,6 +47,6 @@ struct node_view {
   std::uint64_t best_id() const noexcept { return cluster_id != 0 ? cluster_id : origin; }
 };
 
-}  // namespace synod::inline SYNOD_ABI::detail::sharding
+}  // namespace synod::inline SYNOD_ABI::runtime::sharding
 
 #include "synod/base/detail/restore_macros.inc"

@@ -13,7 +13,7 @@
 #include "synod/quorum/membership.hpp"
 #include "synod/runtime/shard/base/group_state.hpp"
 
-namespace synod::inline SYNOD_ABI::detail::sharding {
+namespace synod::inline SYNOD_ABI::runtime::sharding {
 
 /// Members are named by `replica_id`.
 class local_groups {
@@ -58,6 +58,6 @@ class group_observer {
   ~group_observer() = default;
 };
 
-}  // namespace synod::inline SYNOD_ABI::detail::sharding
+}  // namespace synod::inline SYNOD_ABI::runtime::sharding
 
 #include "synod/base/detail/restore_macros.inc"

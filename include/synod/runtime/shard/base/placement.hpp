@@ -16,7 +16,7 @@
 #include "synod/runtime/shard/base/shard_map.hpp"
 #include "synod/service/detail/service_error.hpp"
 
-namespace synod::inline SYNOD_ABI::detail::sharding {
+namespace synod::inline SYNOD_ABI::runtime::sharding {
 
 /// The node IDs that the ring picks for each group, laid out like `shard_map::table`.
 inline reply<std::vector<node_id>> ring_placement(std::vector<map_node> const& nodes,
@@ -92,6 +92,6 @@ inline maybe_error initial_map(std::vector<map_node> nodes, std::uint32_t shards
   return std::nullopt;
 }
 
-}  // namespace synod::inline SYNOD_ABI::detail::sharding
+}  // namespace synod::inline SYNOD_ABI::runtime::sharding
 
 #include "synod/base/detail/restore_macros.inc"

@@ -14,7 +14,7 @@
 #include "synod/service/operation.hpp"
 #include "synod/service/outstanding_call.hpp"
 
-namespace synod::inline SYNOD_ABI::detail::sharding {
+namespace synod::inline SYNOD_ABI::runtime::sharding {
 
 /// Finds the group's leader and retries. Only `clock` and `post` may be used from other threads.
 class shard_calls {
@@ -23,7 +23,7 @@ class shard_calls {
   /// of the `group_state`, which may itself be a rejection.
   using response_handler = std::function<void(call_status, byte_view response)>;
 
-  virtual scheduler& clock() = 0;
+  virtual detail::scheduler& clock() = 0;
   /// Runs `then(done)` in the client's thread once the number of shards is known, in the order of
   /// posting. Otherwise `then` gets the reason, such as `timed_out` or `not_running`.
   virtual void post(call_options const&, std::function<void(call_status)> then) = 0;
@@ -45,6 +45,6 @@ class shard_calls {
   ~shard_calls() = default;
 };
 
-}  // namespace synod::inline SYNOD_ABI::detail::sharding
+}  // namespace synod::inline SYNOD_ABI::runtime::sharding
 
 #include "synod/base/detail/restore_macros.inc"

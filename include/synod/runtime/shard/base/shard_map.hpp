@@ -19,7 +19,7 @@
 #include "synod/reflect/encode.hpp"
 #include "synod/runtime/shard/base/ids.hpp"
 
-namespace synod::inline SYNOD_ABI::detail::sharding {
+namespace synod::inline SYNOD_ABI::runtime::sharding {
 
 // Limits of the format. Together they keep an encoded map below 1 MiB.
 inline constexpr std::uint32_t max_shards = 16'384;
@@ -239,6 +239,6 @@ inline result<shard_map> decode_map(byte_view bytes) {
   return map;
 }
 
-}  // namespace synod::inline SYNOD_ABI::detail::sharding
+}  // namespace synod::inline SYNOD_ABI::runtime::sharding
 
 #include "synod/base/detail/restore_macros.inc"

@@ -28,7 +28,7 @@
 #include "synod/runtime/shard/base/ids.hpp"
 #include "synod/service/transaction_types.hpp"
 
-namespace synod::inline SYNOD_ABI::detail::sharding {
+namespace synod::inline SYNOD_ABI::runtime::sharding {
 
 using byte_string = std::vector<std::byte>;
 /// Each is in the format of `typed_machine`.
@@ -276,7 +276,7 @@ inline std::size_t write_status(call_status why, std::span<std::byte> out) noexc
 }
 template <class T>
 reply<T> value_in(byte_view response) {
-  if (call_status const why = status_in(response); why != call_status::done) return why;
+  if (call_status const why = detail::status_in(response); why != call_status::done) return why;
   auto value = decode<T>(response.subspan(1));
   if (!value) return call_status::answer_unreadable;
   return *std::move(value);
@@ -288,6 +288,6 @@ inline step_response step_response_in(call_status status, byte_view response) {
   return value ? *std::move(value) : rejected_step(value.status());
 }
 
-}  // namespace synod::inline SYNOD_ABI::detail::sharding
+}  // namespace synod::inline SYNOD_ABI::runtime::sharding
 
 #include "synod/base/detail/restore_macros.inc"

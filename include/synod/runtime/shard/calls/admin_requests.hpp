@@ -11,7 +11,7 @@
 #include "synod/runtime/shard/map/metadata_calls.hpp"
 #include "synod/service/cluster_status.hpp"
 
-namespace synod::inline SYNOD_ABI::detail::sharding::metadata {
+namespace synod::inline SYNOD_ABI::runtime::sharding::metadata {
 
 inline shard_placement placement_of(shard_map const& map, group_id group) {
   shard_placement placed;
@@ -56,7 +56,7 @@ class admin_request {
       : calls_(&calls), options_(std::move(options)), started_(calls.clock().now()) {}
 
   /// Waits for the map first, because a new cluster has none for a moment.
-  void change(command const& request, completion<void> const& then) const {
+  void change(command const& request, detail::completion<void> const& then) const {
     ask(await_map{},
         [self = *this, bytes = command_bytes(request), then](call_status ready, byte_view) {
           if (ready != call_status::done) return then(ready);
@@ -64,7 +64,7 @@ class admin_request {
                     [then](call_status status, byte_view) { then(status); });
         });
   }
-  void view(completion<node_view> const& then) const {
+  void view(detail::completion<node_view> const& then) const {
     ask_bytes({node_view_query.begin(), node_view_query.end()},
               [then](call_status status, byte_view bytes) {
                 if (status != call_status::done) return then(status);
@@ -72,7 +72,7 @@ class admin_request {
                 seen ? then(std::move(seen->first)) : then(call_status::answer_unreadable);
               });
   }
-  void report(completion<cluster_status> const& then) const {
+  void report(detail::completion<cluster_status> const& then) const {
     ask(read_health{}, [self = *this, then](call_status found, byte_view bytes) {
       if (found != call_status::done) return then(found);
       auto const health = synod::decode<std::pair<bool, cluster_health>>(bytes);
@@ -83,8 +83,8 @@ class admin_request {
                 });
     });
   }
-  void wait_until_balanced(completion<void> const& then) {
-    if (!options_.timeout) options_.timeout = no_timeout;
+  void wait_until_balanced(detail::completion<void> const& then) {
+    if (!options_.timeout) options_.timeout = detail::no_timeout;
     ask(await_map{true}, [then](call_status status, byte_view) { then(status); });
   }
 
@@ -114,4 +114,4 @@ class admin_request {
   instant started_;
 };
 
-}  // namespace synod::inline SYNOD_ABI::detail::sharding::metadata
+}  // namespace synod::inline SYNOD_ABI::runtime::sharding::metadata

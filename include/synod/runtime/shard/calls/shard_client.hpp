@@ -23,11 +23,11 @@
 #include "synod/runtime/shard/calls/shard_router.hpp"
 #include "synod/runtime/shard/protocol/mesh_link.hpp"
 
-namespace synod::inline SYNOD_ABI::detail::sharding {
+namespace synod::inline SYNOD_ABI::runtime::sharding {
 
-class shard_client final : public adapters::detail::remote_client, private router_links {
+class shard_client final : public runtime::remote_client, private router_links {
  public:
-  shard_client(adapters::detail::alarm_queue& node, scheduler& clock, client_options options,
+  shard_client(runtime::alarm_queue& node, detail::scheduler& clock, client_options options,
                local_program const& machine, adapters::encryption* tls = nullptr)
       : remote_client(
             node, mesh_link_options(client_silence, tls, node.driver().random_bits()),
@@ -37,19 +37,19 @@ class shard_client final : public adapters::detail::remote_client, private route
         log_(node, options_.events),
         router_(std::make_shared<shard_router>(
             node, clock, static_cast<router_links&>(*this),
-            adapters::call_limits{options_.call_timeout, options_.max_calls})) {
+            runtime::call_limits{options_.call_timeout, options_.max_calls})) {
     clock.cut_off = cut_off();
     hello_.peer.from.cluster = options_.cluster;
     hello_.peer.from.agrees_by = mesh_protocol;
     hello_.peer.from.process = catalog_.hash();
     hello_.peer.to = any_sharded_node;
     hello_.shard.settings.machine = machine.released.signature;  // nodes go by `calls`
-    hello_.calls = adapters::calls_in(machine.versions);
+    hello_.calls = runtime::calls_in(machine.versions);
   }
 
   /// Throws `service_error`.
   void start() {
-    for (adapters::peer_address const& at : adapters::detail::check(options_)) server_at(at);
+    for (adapters::peer_address const& at : runtime::check(options_)) server_at(at);
     begin_survey();
     dial_all();
   }
@@ -64,8 +64,8 @@ class shard_client final : public adapters::detail::remote_client, private route
   shard_map const* map() const override { return map_ ? &*map_ : nullptr; }
 
  private:
-  using peer_link = adapters::detail::peer_link;
-  using frame_kind = adapters::frame_kind;
+  using peer_link = runtime::peer_link;
+  using frame_kind = runtime::frame_kind;
 
   struct connected_node {
     node_id server;
@@ -224,6 +224,6 @@ class shard_client final : public adapters::detail::remote_client, private route
   std::shared_ptr<shard_router> router_;
 };
 
-}  // namespace synod::inline SYNOD_ABI::detail::sharding
+}  // namespace synod::inline SYNOD_ABI::runtime::sharding
 
 #include "synod/base/detail/restore_macros.inc"

@@ -19,7 +19,7 @@
 #include "synod/runtime/shard/calls/gather.hpp"
 #include "synod/service/limits.hpp"
 
-namespace synod::inline SYNOD_ABI::detail::sharding {
+namespace synod::inline SYNOD_ABI::runtime::sharding {
 
 /// Every function blocks. `Limit` is `limit_info`; a template, so that only its users compile it.
 template <class Limit = limit_info>
@@ -72,7 +72,7 @@ class shard_limits {
     return detail::read_limit_list<Limit>(bytes);
   }
   static call_status outcome_in(call_status status, byte_view bytes) {
-    return status == call_status::done ? read_limit_change(bytes) : status;
+    return status == call_status::done ? detail::read_limit_change(bytes) : status;
   }
 
   /// The metadata group follows the shards.
@@ -81,21 +81,21 @@ class shard_limits {
   }
 
   reply<std::vector<limits>> read(bool with_metadata) const {
-    auto const step = [&](completion<std::vector<limits>> const& then) {
+    auto const step = [&](detail::completion<std::vector<limits>> const& then) {
       shard_calls& to = runner_.calls();
       instant const until =
           to.clock().now() +
           std::min<duration>(upgrade_wait, options_.timeout.value_or(to.default_timeout()));
       gather<limits>(
           to.shards() + (with_metadata ? 1U : 0U),
-          [&](std::size_t place, completion<limits> const& done) {
+          [&](std::size_t place, detail::completion<limits> const& done) {
             read_group(group_at(place), until, done);
           },
           then);
     };
     return wait_for_step<std::vector<limits>>(runner_, options_, step, by_);
   }
-  void read_group(group_id group, instant until, completion<limits> const& then) const {
+  void read_group(group_id group, instant until, detail::completion<limits> const& then) const {
     auto const retry = [self = *this, group, until, then](bool is_due) {
       is_due ? self.read_group(group, until, then) : then(call_status::not_running);
     };
@@ -111,7 +111,7 @@ class shard_limits {
   }
 
   call_status write(std::size_t groups, byte_string const& entry) const {
-    auto const send = [&](std::size_t place, completion<std::uint8_t> const& done) {
+    auto const send = [&](std::size_t place, detail::completion<std::uint8_t> const& done) {
       runner_.calls().send(group_at(place), delivery::entry_at_most_once, entry, options_,
                            [done](call_status status, byte_view response) {
                              done(static_cast<std::uint8_t>(outcome_in(status, response)));
@@ -132,6 +132,6 @@ class shard_limits {
   std::source_location by_;
 };
 
-}  // namespace synod::inline SYNOD_ABI::detail::sharding
+}  // namespace synod::inline SYNOD_ABI::runtime::sharding
 
 #include "synod/base/detail/restore_macros.inc"

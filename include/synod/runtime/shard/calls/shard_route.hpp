@@ -19,7 +19,7 @@
 #include "synod/runtime/shard/base/shard_map.hpp"
 #include "synod/runtime/shard/protocol/mesh_frames.hpp"
 
-namespace synod::inline SYNOD_ABI::detail::sharding {
+namespace synod::inline SYNOD_ABI::runtime::sharding {
 
 class router_links {
  public:
@@ -43,7 +43,7 @@ class shard_route {
  public:
   /// Request numbers start at random, so that a late response for an earlier route matches nothing.
   shard_route(group_id group, router_links& links, std::uint64_t seed)
-      : calls(adapters::detail::call_session_timeout, seconds(1), {.seed = seed | 1}),
+      : calls(runtime::call_session_timeout, seconds(1), {.seed = seed | 1}),
         group_(group),
         links_(links),
         first_number_(seed >> 2) {}
@@ -87,20 +87,21 @@ class shard_route {
     if (found == in_flight_.end()) return;
     in_flight const request = found->second;
     if (!request.is_query) heard_at_ = now;
-    if (ends_request(response.what) || --found->second.remaining == 0) {
+    if (runtime::ends_request(response.what) || --found->second.remaining == 0) {
       proposals_ -= request.is_query ? 0 : 1;
       in_flight_.erase(found);
     }
     answer const received = answer_in(response);
     calls.on_answer(id, received);
     bool const is_busy = received.reason == refusal::overloaded;
-    if (request.is_local && ends_request(response.what) && !is_busy && reader_ != node_id{}) {
+    if (request.is_local && runtime::ends_request(response.what) && !is_busy &&
+        reader_ != node_id{}) {
       reader_ = {};
       reads_locally_at_ = now + seconds(1);
       calls.resume();
     }
     if (request.attempt != attempt_ || request.is_local) return;
-    if (!ends_request(response.what)) {
+    if (!runtime::ends_request(response.what)) {
       misses_ = 0;
     } else if (response.what == outcome::unknown || response.reason != refusal::full) {
       miss({response.node});
@@ -175,7 +176,7 @@ class shard_route {
   }
 
   instant gives_up_at() const noexcept {
-    return heard_at_ + response_timeout + time_to_transfer(largest_proposal_);
+    return heard_at_ + response_timeout + detail::time_to_transfer(largest_proposal_);
   }
   /// The outcome of these requests is unknown.
   template <class Predicate>
@@ -249,6 +250,6 @@ class shard_route {
   instant retry_at_;
 };
 
-}  // namespace synod::inline SYNOD_ABI::detail::sharding
+}  // namespace synod::inline SYNOD_ABI::runtime::sharding
 
 #include "synod/base/detail/restore_macros.inc"

@@ -22,13 +22,13 @@
 #include "synod/runtime/shard/base/shard_calls.hpp"
 #include "synod/runtime/shard/calls/shard_route.hpp"
 
-namespace synod::inline SYNOD_ABI::detail::sharding {
+namespace synod::inline SYNOD_ABI::runtime::sharding {
 
 /// Create it with `make_shared`. After `stop` it no longer uses `links`, and may outlive them.
 class shard_router final : public shard_calls, public std::enable_shared_from_this<shard_router> {
  public:
-  shard_router(adapters::detail::alarm_queue& node, scheduler& timers, router_links& links,
-               adapters::call_limits const& limits)
+  shard_router(runtime::alarm_queue& node, detail::scheduler& timers, router_links& links,
+               runtime::call_limits const& limits)
       : node_(node),
         clock_(timers),
         links_(links),
@@ -41,7 +41,7 @@ class shard_router final : public shard_calls, public std::enable_shared_from_th
         random_(node.driver().random_bits()),
         turn_(node, [this] { turn(); }) {}
 
-  scheduler& clock() override { return clock_; }
+  detail::scheduler& clock() override { return clock_; }
   std::uint32_t shards() const override { return shards_; }
   duration default_timeout() const override { return router_.limits().timeout; }
   std::uint64_t random_bits() override { return random_(); }
@@ -151,9 +151,9 @@ class shard_router final : public shard_calls, public std::enable_shared_from_th
 
  private:
   /// An idle route is dropped when its sessions are too old to be reused.
-  static constexpr duration idle_lifetime{adapters::detail::call_session_timeout.ns / 2};
+  static constexpr duration idle_lifetime{runtime::call_session_timeout.ns / 2};
 
-  using call_router = adapters::detail::call_router;
+  using call_router = runtime::call_router;
 
   static_assert(max_shards < 0xffff, "`call_router` tells groups apart by 16 bits");
 
@@ -173,7 +173,7 @@ class shard_router final : public shard_calls, public std::enable_shared_from_th
 
     shard_router& owner;
     group_id group;
-    adapters::detail::alarm_queue::alarm timer;
+    runtime::alarm_queue::alarm timer;
     instant last_used;
     bool is_due = false;
   };
@@ -324,8 +324,8 @@ class shard_router final : public shard_calls, public std::enable_shared_from_th
     });
   }
 
-  adapters::detail::alarm_queue& node_;
-  scheduler& clock_;
+  runtime::alarm_queue& node_;
+  detail::scheduler& clock_;
   router_links& links_;
   call_router router_;
   splitmix64 random_;
@@ -343,9 +343,9 @@ class shard_router final : public shard_calls, public std::enable_shared_from_th
   byte_queue<finished_call> ended_;
   std::optional<call_status> rejection_;
   instant now_;
-  adapters::detail::alarm_queue::alarm turn_;
+  runtime::alarm_queue::alarm turn_;
 };
 
-}  // namespace synod::inline SYNOD_ABI::detail::sharding
+}  // namespace synod::inline SYNOD_ABI::runtime::sharding
 
 #include "synod/base/detail/restore_macros.inc"

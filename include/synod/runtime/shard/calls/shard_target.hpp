@@ -26,7 +26,7 @@
 #include "synod/runtime/shard/transactions/transaction_runner.hpp"
 #include "synod/service/call_type.hpp"
 
-namespace synod::inline SYNOD_ABI::detail::sharding {
+namespace synod::inline SYNOD_ABI::runtime::sharding {
 
 /// Appends the keys of a call.
 using key_reader = void (*)(void const* call, std::vector<std::string>& to);
@@ -52,10 +52,10 @@ struct key_readers<calls<Calls...>> {
 
 /// Each call locks the whole shard. One that names a key of another shard is `wrong_shard`. The
 /// target must outlive its calls.
-class shard_target : public call_target {
+class shard_target : public detail::call_target {
  public:
   /// `key` is any key of the shard. The first call stores the number of shards in `shards`.
-  shard_target(transaction_runner runner, std::span<call_type const> types,
+  shard_target(transaction_runner runner, std::span<detail::call_type const> types,
                std::span<key_reader const> readers, std::string key,
                std::atomic<std::uint32_t>& shards)
       : runner_(std::move(runner)),
@@ -64,14 +64,17 @@ class shard_target : public call_target {
         key_(std::move(key)),
         shards_(&shards) {}
 
-  void call(untyped_call const& request, call_listener listener, std::source_location by) override {
-    auto const start = [&](completion<void> then) { post(request, listener, std::move(then)); };
-    (void)run_blocking<void>(*timers(), start, by);
+  void call(detail::untyped_call const& request, detail::call_listener listener,
+            std::source_location by) override {
+    auto const start = [&](detail::completion<void> then) {
+      post(request, listener, std::move(then));
+    };
+    (void)detail::run_blocking<void>(*timers(), start, by);
   }
-  void submit(untyped_call const& request, call_listener listener) override {
+  void submit(detail::untyped_call const& request, detail::call_listener listener) override {
     post(request, listener, nullptr);
   }
-  void cancel(cancel_scope& scope) override {
+  void cancel(detail::cancel_scope& scope) override {
     std::unique_lock lock(mutex_);
     scope.is_cancelled = true;
     auto const found = scopes_.find(scope.id);
@@ -81,7 +84,7 @@ class shard_target : public call_target {
     signal.cancel();
   }
   std::uint64_t new_order() noexcept override { return ++last_id_; }
-  scheduler* timers() noexcept override { return &runner_.calls().clock(); }
+  detail::scheduler* timers() noexcept override { return &runner_.calls().clock(); }
   std::uint64_t shard() const noexcept override {
     std::uint32_t const shards = *shards_;
     return shards == 0 ? 0 : shard_of(key_, shards);
@@ -92,10 +95,10 @@ class shard_target : public call_target {
 
  private:
   struct pending_call {
-    call_type const* type;
+    detail::call_type const* type;
     byte_string bytes;
-    call_listener listener;
-    completion<void> unblock;
+    detail::call_listener listener;
+    detail::completion<void> unblock;
     std::uint64_t order;
     std::vector<std::string> keys{};
     std::uint64_t scope = 0;
@@ -103,7 +106,7 @@ class shard_target : public call_target {
     instant deadline{};
     bool is_finished = false;
     // While it waits for its turn in an order.
-    scheduler::timer timer{};
+    detail::scheduler::timer timer{};
     subscription cancel_link{};
   };
   using call_pointer = std::shared_ptr<pending_call>;
@@ -112,8 +115,9 @@ class shard_target : public call_target {
     std::size_t calls = 0;
   };
 
-  void post(untyped_call const& request, call_listener listener, completion<void> unblock) {
-    call_type const& type = type_in(types_, request);
+  void post(detail::untyped_call const& request, detail::call_listener listener,
+            detail::completion<void> unblock) {
+    detail::call_type const& type = detail::type_in(types_, request);
     auto const one = std::make_shared<pending_call>(pending_call{
         &type, byte_string(type.size(request.call)), listener, std::move(unblock), request.order});
     type.write(request.call, one->bytes);
@@ -125,7 +129,7 @@ class shard_target : public call_target {
                    status == call_status::done ? admit(one, rest) : finish(*one, status);
                  });
   }
-  void enter(cancel_scope& scope, pending_call& one) {
+  void enter(detail::cancel_scope& scope, pending_call& one) {
     std::lock_guard const lock(mutex_);
     if (scope.is_cancelled) return one.cancel.emplace().cancel();
     if (scope.id == 0) scope.id = ++last_id_;
@@ -201,7 +205,7 @@ class shard_target : public call_target {
   }
 
   transaction_runner runner_;
-  std::span<call_type const> types_;
+  std::span<detail::call_type const> types_;
   std::span<key_reader const> key_readers_;
   std::string key_;
   std::atomic<std::uint32_t>* shards_;
@@ -211,6 +215,6 @@ class shard_target : public call_target {
   std::map<std::uint64_t, std::deque<call_pointer>> orders_;  // in the client's thread
 };
 
-}  // namespace synod::inline SYNOD_ABI::detail::sharding
+}  // namespace synod::inline SYNOD_ABI::runtime::sharding
 
 #include "synod/base/detail/restore_macros.inc"

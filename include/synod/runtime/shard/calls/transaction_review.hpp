@@ -15,7 +15,7 @@
 #include "synod/runtime/shard/calls/admin_requests.hpp"
 #include "synod/runtime/shard/calls/gather.hpp"
 
-namespace synod::inline SYNOD_ABI::detail::sharding {
+namespace synod::inline SYNOD_ABI::runtime::sharding {
 
 /// Every function blocks.
 class transaction_review {
@@ -48,7 +48,7 @@ class transaction_review {
   /// is up to date only after that.
   reply<void> confirm_leaders(std::vector<group_id> const& shards) const {
     auto const all = wait<std::vector<std::uint8_t>>([&](auto const& then) {
-      auto const start = [&](std::size_t at, completion<std::uint8_t> const& done) {
+      auto const start = [&](std::size_t at, detail::completion<std::uint8_t> const& done) {
         runner_.calls().send(
             shards[at], delivery::question, request_bytes(await_locks{}), options_,
             [done](call_status status, byte_view) {
@@ -66,7 +66,7 @@ class transaction_review {
     part_table all;
     for (std::map<group_id, transaction> last; !shards.empty();) {
       auto const pages = wait<std::vector<page>>([&](auto const& then) {
-        auto const start = [&](std::size_t at, completion<page> const& done) {
+        auto const start = [&](std::size_t at, detail::completion<page> const& done) {
           ask<page>(shards[at], list_prepared{last[shards[at]], only_in_doubt}, done);
         };
         gather<page>(shards.size(), start, then);
@@ -118,7 +118,7 @@ class transaction_review {
     return wait<list>([&](auto const& then) { ask<list>(any, news, then); });
   }
   template <class T>
-  void ask(group_id shard, data_request const& request, completion<T> const& then) const {
+  void ask(group_id shard, data_request const& request, detail::completion<T> const& then) const {
     runner_.calls().send(shard, delivery::question, request_bytes(request), options_,
                          [then](call_status status, byte_view bytes) {
                            status == call_status::done ? then(value_in<T>(bytes)) : then(status);
@@ -134,6 +134,6 @@ class transaction_review {
   std::source_location by_;
 };
 
-}  // namespace synod::inline SYNOD_ABI::detail::sharding
+}  // namespace synod::inline SYNOD_ABI::runtime::sharding
 
 #include "synod/base/detail/restore_macros.inc"

@@ -12,7 +12,7 @@
 #include "synod/runtime/shard/base/shard_map.hpp"
 #include "synod/runtime/shard/log/group_log.hpp"
 
-namespace synod::inline SYNOD_ABI::detail::sharding {
+namespace synod::inline SYNOD_ABI::runtime::sharding {
 
 /// Creates the initial replicas of `self`. It runs on every start, before any replica does, so a
 /// crash in the middle leaves nothing half done. A deleted replica is not created again.
@@ -32,6 +32,6 @@ inline error bootstrap_replicas(group_storage& storage, shard_map const& first, 
   return {};
 }
 
-}  // namespace synod::inline SYNOD_ABI::detail::sharding
+}  // namespace synod::inline SYNOD_ABI::runtime::sharding
 
 #include "synod/base/detail/restore_macros.inc"

@@ -21,7 +21,7 @@
 #include "synod/store/file_log/journal.hpp"
 #include "synod/store/file_log/recovery.hpp"
 
-namespace synod::inline SYNOD_ABI::detail::sharding {
+namespace synod::inline SYNOD_ABI::runtime::sharding {
 
 /// Renames snapshot files, because the file log removes all but one of those it recognizes.
 template <wal::file_directory Files>
@@ -94,7 +94,7 @@ error replay_batches(auto& log, log_replay& into, std::string& why) {
   }
   if (bad.code == errc::ok) bad = into.finish();
   if (bad.code == errc::bad_input) {
-    why = newer_format_text("shared log", bad.place, shared_log_version);
+    why = detail::newer_format_text("shared log", bad.place, shared_log_version);
   } else if (bad.code != errc::ok) {
     why = std::string("damaged: ") + bad.what + " " + std::to_string(bad.place);
   }
@@ -151,6 +151,6 @@ result<std::unique_ptr<group_storage>> open_on_files(Files directory, log_identi
   return bad;
 }
 
-}  // namespace synod::inline SYNOD_ABI::detail::sharding
+}  // namespace synod::inline SYNOD_ABI::runtime::sharding
 
 #include "synod/base/detail/restore_macros.inc"

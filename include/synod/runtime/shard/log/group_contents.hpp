@@ -18,7 +18,7 @@
 #include "synod/store/file_log/slice_checksums.hpp"
 #include "synod/store/log_table.hpp"
 
-namespace synod::inline SYNOD_ABI::detail::sharding {
+namespace synod::inline SYNOD_ABI::runtime::sharding {
 
 /// `apply` returns false if a record does not follow from the earlier ones.
 class group_contents {
@@ -162,6 +162,6 @@ class group_contents {
   std::vector<std::byte> snapshot_data_;
 };
 
-}  // namespace synod::inline SYNOD_ABI::detail::sharding
+}  // namespace synod::inline SYNOD_ABI::runtime::sharding
 
 #include "synod/base/detail/restore_macros.inc"

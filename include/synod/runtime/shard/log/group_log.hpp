@@ -19,7 +19,7 @@
 #include "synod/store/log_store.hpp"
 #include "synod/store/snapshot_stream.hpp"
 
-namespace synod::inline SYNOD_ABI::detail::sharding {
+namespace synod::inline SYNOD_ABI::runtime::sharding {
 
 /// Answers from memory, except for large snapshots. Writes complete through `group_storage::flush`
 /// and `group_storage::poll`.
@@ -264,6 +264,6 @@ class group_log : public completes_writes {
 
 static_assert(snapshot_store<group_log> && fallible_store<group_log>);
 
-}  // namespace synod::inline SYNOD_ABI::detail::sharding
+}  // namespace synod::inline SYNOD_ABI::runtime::sharding
 
 #include "synod/base/detail/restore_macros.inc"

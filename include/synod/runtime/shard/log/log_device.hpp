@@ -16,7 +16,7 @@
 #include "synod/base/time.hpp"
 #include "synod/store/file_log/write_queue.hpp"
 
-namespace synod::inline SYNOD_ABI::detail::sharding {
+namespace synod::inline SYNOD_ABI::runtime::sharding {
 
 /// One atomic write. Its members reach the disk in the order of their declaration.
 struct device_batch {
@@ -56,6 +56,6 @@ inline std::string snapshot_file_name(std::uint64_t file) {
   return "group-snapshot-" + std::to_string(file);
 }
 
-}  // namespace synod::inline SYNOD_ABI::detail::sharding
+}  // namespace synod::inline SYNOD_ABI::runtime::sharding
 
 #include "synod/base/detail/restore_macros.inc"

@@ -17,7 +17,7 @@
 #include "synod/runtime/shard/base/ids.hpp"
 #include "synod/store/file_log/records.hpp"
 
-namespace synod::inline SYNOD_ABI::detail::sharding {
+namespace synod::inline SYNOD_ABI::runtime::sharding {
 
 /// The first byte of every batch.
 inline constexpr std::uint8_t shared_log_version = 1;
@@ -97,6 +97,6 @@ struct node_contents {
   bool apply(auto const&) { return false; }
 };
 
-}  // namespace synod::inline SYNOD_ABI::detail::sharding
+}  // namespace synod::inline SYNOD_ABI::runtime::sharding
 
 #include "synod/base/detail/restore_macros.inc"

@@ -18,7 +18,7 @@
 #include "synod/runtime/shard/log/group_contents.hpp"
 #include "synod/runtime/shard/log/log_format.hpp"
 
-namespace synod::inline SYNOD_ABI::detail::sharding {
+namespace synod::inline SYNOD_ABI::runtime::sharding {
 
 /// The oldest batches may hold frames of a group whose beginning has been discarded. They are
 /// skipped: a later frame creates, erases or copies that group.
@@ -109,6 +109,6 @@ class log_replay {
   stored_group copy_;
 };
 
-}  // namespace synod::inline SYNOD_ABI::detail::sharding
+}  // namespace synod::inline SYNOD_ABI::runtime::sharding
 
 #include "synod/base/detail/restore_macros.inc"

@@ -21,7 +21,7 @@
 #include "synod/runtime/shard/log/log_format.hpp"
 #include "synod/store/file_log/slice_checksums.hpp"
 
-namespace synod::inline SYNOD_ABI::detail::sharding {
+namespace synod::inline SYNOD_ABI::runtime::sharding {
 
 struct shared_log_limits {
   /// A batch of this size goes to the device without waiting for `flush`.
@@ -62,7 +62,7 @@ class log_stream {
 
   /// If `change` throws, the log has failed, and the open batch is never written.
   void or_else_fail(auto const& change) {
-    or_else_abandon(change, [this] {
+    detail::or_else_abandon(change, [this] {
       is_abandoned_ = SYNOD_MUTANT(interrupted_frame_is_written, true, false);
     });
   }
@@ -205,6 +205,6 @@ class log_stream {
   bool is_abandoned_ = false;
 };
 
-}  // namespace synod::inline SYNOD_ABI::detail::sharding
+}  // namespace synod::inline SYNOD_ABI::runtime::sharding
 
 #include "synod/base/detail/restore_macros.inc"

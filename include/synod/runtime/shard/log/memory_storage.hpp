@@ -22,7 +22,7 @@
 #include "synod/base/random.hpp"
 #include "synod/runtime/shard/log/shared_storage.hpp"
 
-namespace synod::inline SYNOD_ABI::detail::sharding {
+namespace synod::inline SYNOD_ABI::runtime::sharding {
 
 /// Runs one sync at a time, which covers what was flushed before it began. A simulation may derive
 /// one that keeps the batches elsewhere.
@@ -175,6 +175,6 @@ class memory_storage final : public shared_storage {
   shared_log_limits chosen_;
 };
 
-}  // namespace synod::inline SYNOD_ABI::detail::sharding
+}  // namespace synod::inline SYNOD_ABI::runtime::sharding
 
 #include "synod/base/detail/restore_macros.inc"

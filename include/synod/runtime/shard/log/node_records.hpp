@@ -20,7 +20,7 @@
 #include "synod/runtime/node/divergence_guard.hpp"
 #include "synod/runtime/shard/base/group_storage.hpp"
 
-namespace synod::inline SYNOD_ABI::detail::sharding {
+namespace synod::inline SYNOD_ABI::runtime::sharding {
 
 /// Has the format of the `divergence_note`.
 inline std::string divergence_record(group_id group) {
@@ -33,8 +33,7 @@ inline std::string record_text(group_storage const& storage, std::string_view na
 }
 
 /// The storage outlives the store.
-inline adapters::detail::verdict_store verdicts_in(group_storage& storage,
-                                                   std::string_view record) {
+inline runtime::verdict_store verdicts_in(group_storage& storage, std::string_view record) {
   return {[&storage, name = std::string{record}] { return record_text(storage, name); },
           [&storage, name = std::string{record}](std::string const& text) -> maybe_error {
             storage.put_record(name, std::as_bytes(std::span{text}));
@@ -65,6 +64,6 @@ inline std::vector<node_id> lost_nodes(group_storage const& storage) {
   return nodes ? *std::move(nodes) : std::vector<node_id>{};
 }
 
-}  // namespace synod::inline SYNOD_ABI::detail::sharding
+}  // namespace synod::inline SYNOD_ABI::runtime::sharding
 
 #include "synod/base/detail/restore_macros.inc"

@@ -22,7 +22,7 @@
 #include "synod/runtime/shard/log/group_log.hpp"
 #include "synod/runtime/shard/log/log_replay.hpp"
 
-namespace synod::inline SYNOD_ABI::detail::sharding {
+namespace synod::inline SYNOD_ABI::runtime::sharding {
 
 /// Recovery needs the log from the oldest anchor on. When that is too much, the owner of that
 /// anchor is copied from memory to the end of the log, piece by piece. Each byte written pays for
@@ -276,6 +276,6 @@ class shared_storage : public group_storage {
   std::uint64_t record_batch_ = 0;  // of the last put_record
 };
 
-}  // namespace synod::inline SYNOD_ABI::detail::sharding
+}  // namespace synod::inline SYNOD_ABI::runtime::sharding
 
 #include "synod/base/detail/restore_macros.inc"

@@ -18,7 +18,7 @@
 #include "synod/machine/sessions.hpp"
 #include "synod/runtime/shard/base/group_state.hpp"
 
-namespace synod::inline SYNOD_ABI::detail::sharding {
+namespace synod::inline SYNOD_ABI::runtime::sharding {
 
 /// 1 MiB, and room for the framing of a transaction.
 inline constexpr std::uint32_t max_group_response_bytes = (1u << 20) + (64u << 10);
@@ -63,7 +63,7 @@ class group_machine {
   std::uint64_t fingerprint() const noexcept { return state_->fingerprint(); }
 
   void save(std::vector<std::byte>& out) const { state_->save(out); }
-  void write_to(chunk_writer& to) const { state_->write_to(to); }
+  void write_to(detail::chunk_writer& to) const { state_->write_to(to); }
   std::uint64_t synod_memory_overhead() const noexcept { return state_->overhead(); }
   bool saves_within(std::uint64_t budget) const noexcept { return state_->saves_within(budget); }
   result<group_machine> restored(byte_view saved) const {
@@ -136,10 +136,10 @@ class group_sessions : public machine::sessions<group_machine> {
   }
 };
 
-}  // namespace synod::inline SYNOD_ABI::detail::sharding
+}  // namespace synod::inline SYNOD_ABI::runtime::sharding
 
 template <>
-inline constexpr bool synod::detail::reads_snapshot_once<synod::detail::sharding::group_machine> =
+inline constexpr bool synod::detail::reads_snapshot_once<synod::runtime::sharding::group_machine> =
     true;
 
 #include "synod/base/detail/restore_macros.inc"

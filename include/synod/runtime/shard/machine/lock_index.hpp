@@ -14,7 +14,7 @@
 #include "synod/base/abi.hpp"
 #include "synod/runtime/shard/base/transaction_messages.hpp"
 
-namespace synod::inline SYNOD_ABI::detail::sharding {
+namespace synod::inline SYNOD_ABI::runtime::sharding {
 
 /// Requests are numbered from 1 in order of arrival. A request holds all of its locks once no
 /// earlier one conflicts with it, so holders and waiters need not be told apart.
@@ -94,6 +94,6 @@ class lock_index {
   std::set<entry> entries_;
 };
 
-}  // namespace synod::inline SYNOD_ABI::detail::sharding
+}  // namespace synod::inline SYNOD_ABI::runtime::sharding
 
 #include "synod/base/detail/restore_macros.inc"

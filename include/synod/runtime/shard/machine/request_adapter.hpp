@@ -15,22 +15,22 @@
 #include "synod/runtime/shard/base/transaction_messages.hpp"
 #include "synod/runtime/shard/machine/shard_versions.hpp"
 
-namespace synod::inline SYNOD_ABI::detail::sharding {
+namespace synod::inline SYNOD_ABI::runtime::sharding {
 
 template <class Request, class All = data_request>
 inline constexpr std::size_t request_number = 0;
 template <class Request, class... All>
 inline constexpr std::size_t request_number<Request, std::variant<All...>> =
-    place_in<Request, calls<All...>>;
+    detail::place_in<Request, calls<All...>>;
 
 /// Passes each call of an encoded `data_request` to `adapt`. It reads the bytes in place, because a
 /// leader does this for every command.
 byte_string adapted_request(byte_view request, auto const& adapt) {
-  byte_reader from{request};
+  detail::byte_reader from{request};
   field_editor edited{request};
   auto const skip = [&](auto... values) { return (from.get(values) && ...); };
   auto const for_each = [&](auto const& read) {
-    length_field count = 0;
+    detail::length_field count = 0;
     bool is_read = from.get(count);
     for (; is_read && count != 0; --count) is_read = read();
     return is_read;
@@ -85,6 +85,6 @@ struct proposal_adapter {
   }
 };
 
-}  // namespace synod::inline SYNOD_ABI::detail::sharding
+}  // namespace synod::inline SYNOD_ABI::runtime::sharding
 
 #include "synod/base/detail/restore_macros.inc"

@@ -23,7 +23,7 @@
 #include "synod/runtime/shard/machine/shard_versions.hpp"
 #include "synod/service/call_type.hpp"
 
-namespace synod::inline SYNOD_ABI::detail::sharding {
+namespace synod::inline SYNOD_ABI::runtime::sharding {
 
 enum class hook_phase : std::uint8_t { prepare, commit, abort };
 constexpr char const* hook_name(hook_phase phase) noexcept {
@@ -64,23 +64,23 @@ struct shard_config {
   std::uint32_t shards = 0;
   transaction_limits limits{};
   hook_runner run_hook = nullptr;
-  std::span<call_type const> calls{};  ///< only their numbers and flags
+  std::span<detail::call_type const> calls{};  ///< only their numbers and flags
   shard_versions versions{};
   std::uint8_t awaits_restore = 0;  ///< listed as a limit, so that the log records it
 };
 
 /// While it exists, a query that waits on keys also waits for a load, which may change any of them.
-class load_wait_scope final : wake_sink {
+class load_wait_scope final : detail::wake_sink {
  public:
   static constexpr wake_key loads{UINT64_MAX - 2};
 
   load_wait_scope() noexcept {
-    if (outer_ != nullptr) current_wake_sink = this;
+    if (outer_ != nullptr) detail::current_wake_sink = this;
   }
   load_wait_scope(load_wait_scope const&) = delete;
   load_wait_scope& operator=(load_wait_scope const&) = delete;
   ~load_wait_scope() {
-    current_wake_sink = outer_;
+    detail::current_wake_sink = outer_;
     if (is_keyed_) outer_->wait_on(loads, loads);
   }
 
@@ -95,7 +95,7 @@ class load_wait_scope final : wake_sink {
     outer_->wait_on_range(space, first, end);
   }
 
-  wake_sink* outer_ = current_wake_sink;
+  detail::wake_sink* outer_ = detail::current_wake_sink;
   bool is_keyed_ = false;
 };
 
@@ -156,7 +156,7 @@ class shard_machine {
     visit("shard.awaits_restore", config_.awaits_restore, 0, config_.awaits_restore);
     if (!awaits_restore()) return user_.visit_limits(visit);
     // The backup is going to replace these, so they accept no change.
-    change_limits(user_, [&](limit_view one) {
+    detail::change_limits(user_, [&](detail::limit_view one) {
       visit(one.name, one.value, one.value, one.value);
       return one.value;
     });
@@ -201,7 +201,8 @@ class shard_machine {
         if (is_write(what) != writes) continue;
         std::size_t const size = start(in, id, operations[i], out);
         if (size == no_answer_yet) return {step_verdict::would_block};
-        call_status const why = size <= out.size() ? status_in(out.first(size)) : call_status::done;
+        call_status const why =
+            size <= out.size() ? detail::status_in(out.first(size)) : call_status::done;
         if (why != call_status::done) return rejected_step(why);
         if (writes) prepared.push_back(std::move(operations[i]));
         if (size > room) {
@@ -261,7 +262,7 @@ class shard_machine {
     return call_status::done;
   }
   call_status stage(context const& in, stage_image const& request) {
-    if (!has_history_rules) return call_status::not_understood;  // as under protocol 8
+    if (!detail::has_history_rules) return call_status::not_understood;  // as under protocol 8
     if (data_.is_used) return call_status::already_exists;
     if (staged_ && staged_->about.is_prepared) return call_status::busy;
     reply<staged_image> made = request.is_empty ? staged_image{{.header = header_at(in)}, user_}
@@ -314,15 +315,16 @@ class shard_machine {
   std::size_t run_hook(hook_phase phase, context const& in, transaction id, byte_view call,
                        std::span<std::byte> out) {
     byte_string const kept = config_.versions.keep_agreed_members(user_, call);
-    if (take_rejection(shifted(in), call)) return write_status(call_status::not_supported, out);
+    if (detail::take_rejection(shifted(in), call))
+      return write_status(call_status::not_supported, out);
     std::size_t const size = config_.run_hook(user_, phase, shifted(in), id, call, out);
     if (size == 1) halt_if_undecodable(in, call);
     return size;
   }
   void halt_if_undecodable(context const& in, byte_view call) {
-    if (SYNOD_MUTANT(skips_undecodable_commands, is_checked_command(), false) &&
+    if (SYNOD_MUTANT(skips_undecodable_commands, detail::is_checked_command(), false) &&
         config_.versions.is_undecodable(user_, call))
-      undecodable_ = undecodable_command(shifted(in), call, user_.types());
+      undecodable_ = detail::undecodable_command(shifted(in), call, user_.types());
   }
   bool is_in_force(byte_view call) {
     using enum shard_versions::call_state;
@@ -332,10 +334,11 @@ class shard_machine {
   }
   std::size_t query_without_waiting(context const& in, byte_view call, std::span<std::byte> out) {
     byte_string const kept = config_.versions.keep_agreed_members(user_, call);
-    if (take_rejection(shifted(in), call)) return write_status(call_status::not_supported, out);
-    wake_sink* const sink = std::exchange(current_wake_sink, nullptr);
+    if (detail::take_rejection(shifted(in), call))
+      return write_status(call_status::not_supported, out);
+    detail::wake_sink* const sink = std::exchange(detail::current_wake_sink, nullptr);
     std::size_t const size = user_.query(call, out);
-    current_wake_sink = sink;
+    detail::current_wake_sink = sink;
     if (size == 1) halt_if_undecodable(in, call);
     return size;
   }
@@ -355,7 +358,7 @@ class shard_machine {
     return replay::capture(user_, header_at(in), call, config_.limits.max_image_bytes, buffer, out);
   }
   /// The floor is 0 for a load without an era.
-  static std::optional<era_load> read_load(byte_reader& from, byte_view call) {
+  static std::optional<era_load> read_load(detail::byte_reader& from, byte_view call) {
     era_load load;
     if (!from.get(load.image)) return std::nullopt;
     if (from.at() == call.size() || call[from.at()] != std::byte{0}) return load;
@@ -366,7 +369,7 @@ class shard_machine {
     auto const found = data_.images.find(image);
     if (found == data_.images.end()) return call_status::not_found;
     byte_view const bytes = found->second.bytes;
-    byte_reader from{bytes};
+    detail::byte_reader from{bytes};
     image_header header;
     if (!from.get(header) || header.format != image_header{}.format)
       return call_status::invalid_argument;
@@ -380,10 +383,10 @@ class shard_machine {
   /// image's lifetime.
   call_status prepare_load(byte_string& call) {
     if (data_.is_used) return call_status::already_exists;
-    byte_reader request{call};
+    detail::byte_reader request{call};
     std::optional<era_load> const load = read_load(request, call);
     // Protocol 8 has no eras.
-    if (!load || !request.at_end() || (load->floor != 0 && !has_history_rules))
+    if (!load || !request.at_end() || (load->floor != 0 && !detail::has_history_rules))
       return call_status::not_found;
     if (load->floor > machine::detail::max_era_floor) return call_status::invalid_argument;
     if (staged_ && staged_->about.number == load->image)
@@ -395,7 +398,7 @@ class shard_machine {
     return call_status::done;
   }
   void commit_load(context const& in, byte_view call) {
-    byte_reader from{call};
+    detail::byte_reader from{call};
     era_load const load = read_load(from, call).value_or(era_load{});
     image_header header;
     if (from.at() == call.size()) {
@@ -431,6 +434,6 @@ class shard_machine {
   bool needs_retired_call_ = false;
 };
 
-}  // namespace synod::inline SYNOD_ABI::detail::sharding
+}  // namespace synod::inline SYNOD_ABI::runtime::sharding
 
 #include "synod/base/detail/restore_macros.inc"

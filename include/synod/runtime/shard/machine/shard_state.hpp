@@ -23,7 +23,7 @@
 #include "synod/runtime/shard/machine/shard_machine.hpp"
 #include "synod/runtime/shard/machine/transaction_table.hpp"
 
-namespace synod::inline SYNOD_ABI::detail::sharding {
+namespace synod::inline SYNOD_ABI::runtime::sharding {
 
 /// See docs/decisions/0026 for the protocol.
 class shard_state : public group_state {
@@ -94,14 +94,15 @@ class shard_state : public group_state {
   void visit_limits(limit_visitor const& visit) override { machine_.visit_limits(visit); }
   std::size_t call_kind(byte_view command) const noexcept override {
     auto const plain = without_locks(command);
-    return plain ? kind_of_call(plain->call) : kind_of_bytes(command);
+    return plain ? detail::kind_of_call(plain->call) : detail::kind_of_bytes(command);
   }
   /// Whatever ends a transaction is allowed, so that a full shard holds no locks.
   bool allowed_when_full(byte_view command) const override {
     auto const request = decode<data_request>(command);
     if (!request) return true;
     auto const is_allowed = [this](byte_view call) {
-      return is_allowed_when_full(config().calls, call) || machine_.user().allows_when_full(call);
+      return detail::is_allowed_when_full(config().calls, call) ||
+             machine_.user().allows_when_full(call);
     };
     if (auto const* const plain = std::get_if<plain_call>(&*request))
       return is_allowed(plain->call);
@@ -117,7 +118,7 @@ class shard_state : public group_state {
   bool serves_under_alarm(byte_view request) const override { return !runs_user_code(request); }
   bool is_administrative(byte_view bytes) const override {
     auto const is_marked = [this](byte_view call) {
-      return has_flag(config().calls, call, &call_type::is_administrative);
+      return detail::has_flag(config().calls, call, &detail::call_type::is_administrative);
     };
     if (auto const plain = without_locks(bytes)) return is_marked(plain->call);
     auto const is_restricted = [&]<class Request>([[maybe_unused]] Request const& one) {
@@ -128,8 +129,9 @@ class shard_state : public group_state {
       } else if constexpr (requires { one.call; }) {
         return is_marked(one.call);
       } else {
-        return is_listed<Request, calls<read_image, write_image, drop_image, stage_image,
-                                        pinned_image, hold_transaction, list_prepared, list_torn>>;
+        return detail::is_listed<Request,
+                                 calls<read_image, write_image, drop_image, stage_image,
+                                       pinned_image, hold_transaction, list_prepared, list_torn>>;
       }
     };
     auto const request = decode<data_request>(bytes);
@@ -160,7 +162,7 @@ class shard_state : public group_state {
 
   error halted() const noexcept override { return machine_.halted(); }
   std::uint64_t fingerprint() const noexcept override {
-    fingerprint_fold fold;
+    detail::fingerprint_fold fold;
     fold.add(table_);
     fold.add(machine_.data());
     fold.number(machine_.user().fingerprint());
@@ -176,7 +178,7 @@ class shard_state : public group_state {
     }
     shard_versions::save(machine_.user(), out);
   }
-  void write_to(chunk_writer& to) const override {
+  void write_to(detail::chunk_writer& to) const override {
     auto const& staged = machine_.staged();
     to.put(staged ? staged_format : format);
     to.put(table_);
@@ -197,7 +199,7 @@ class shard_state : public group_state {
   }
   bool can_freeze() const noexcept override { return machine_.user().can_freeze(); }
   result<std::unique_ptr<group_state>> restored(byte_view saved) const override {
-    byte_reader from{saved};
+    detail::byte_reader from{saved};
     std::uint8_t version = 0;
     transaction_table table;
     shard_machine_data data;
@@ -236,7 +238,7 @@ class shard_state : public group_state {
 
   /// Reads a `plain_call` without allocating. Empty for other bytes.
   SYNOD_FLATTEN static std::optional<plain_call> without_locks(byte_view command) noexcept {
-    byte_reader from{command};
+    detail::byte_reader from{command};
     std::uint8_t alternative = 0;
     std::uint32_t locks = 0;
     plain_call plain;
@@ -265,7 +267,8 @@ class shard_state : public group_state {
     std::uint64_t const ahead = blocker(record.locks, record.ticket);
     if (ahead == 0) return send({}, out);
     if (is_in_doubt(record.locks)) return send({step_verdict::in_doubt}, out);
-    for (std::uint64_t const key : {ahead, record.ticket, all_waiters}) wait_on(tickets, key);
+    for (std::uint64_t const key : {ahead, record.ticket, all_waiters})
+      synod::wait_on(tickets, key);
     return no_answer_yet;
   }
   std::size_t read(auto const&, output out) const {
@@ -477,6 +480,6 @@ class shard_state : public group_state {
   lock_index in_doubt_;
 };
 
-}  // namespace synod::inline SYNOD_ABI::detail::sharding
+}  // namespace synod::inline SYNOD_ABI::runtime::sharding
 
 #include "synod/base/detail/restore_macros.inc"

@@ -23,7 +23,7 @@
 #include "synod/runtime/shard/base/transaction_messages.hpp"
 #include "synod/runtime/shard/machine/replay/schemaless_shard.hpp"
 
-namespace synod::inline SYNOD_ABI::detail::sharding {
+namespace synod::inline SYNOD_ABI::runtime::sharding {
 
 class shard_versions {
  public:
@@ -57,30 +57,31 @@ class shard_versions {
   static byte_string announcement(node_id from, machine_versions const& versions, bool raises) {
     version_announcement news{{from, versions.front()}, {from}};
     if (!raises) news.nodes.emplace_back();  // as `version_announcer` does
-    byte_string bytes = to_bytes(announcement_number, news);
+    byte_string bytes = to_bytes(detail::announcement_number, news);
     for (std::size_t n = 1; n < versions.size(); ++n) machine::detail::append(bytes, versions[n]);
     return bytes;
   }
   /// No `data_request` begins like one.
   static bool is_announcement(byte_view command) noexcept {
-    auto const number = decode_prefix<call_number>(command);
-    return number && number->first == announcement_number;
+    auto const number = decode_prefix<detail::call_number>(command);
+    return number && number->first == detail::announcement_number;
   }
 
   /// For the calls of transactions, which do not pass through `typed_machine::apply`.
   call_state state_of(any_typed_machine const& user, byte_view call) const noexcept {
-    auto const number = decode_prefix<call_number>(call);
+    auto const number = decode_prefix<detail::call_number>(call);
     if (!number || !user.has_agreed()) return call_state::in_force;
-    agreed_version const& agreed = user.agreed(number->first / numbers_per_list);
-    std::size_t const place = number->first % numbers_per_list;
+    agreed_version const& agreed = user.agreed(number->first / detail::numbers_per_list);
+    std::size_t const place = number->first % detail::numbers_per_list;
     struct_layout const* const own = find_call(*known_, number->first);
     if (own == nullptr || place >= agreed.in_force.calls.size() || agreed.is_retired(place))
       return call_state::rejected;
     if (own->is_retired) return call_state::retired_here;
-    byte_view const members = call.subspan(sizeof(call_number));
-    if (type_view const type = agreed_type(user, call))
-      return type.kind() == type_kind::any || scan_call(members, type) ? call_state::in_force
-                                                                       : call_state::rejected;
+    byte_view const members = call.subspan(sizeof(detail::call_number));
+    if (detail::type_view const type = agreed_type(user, call))
+      return type.kind() == detail::type_kind::any || detail::scan_call(members, type)
+                 ? call_state::in_force
+                 : call_state::rejected;
     return replay::fits_layout(members, own_type(call), agreed.in_force.calls[place])
                ? call_state::in_force
                : call_state::rejected;
@@ -89,13 +90,15 @@ class shard_versions {
   /// version may have risen since it was prepared, so further members count only as far as they are
   /// valid.
   byte_string keep_agreed_members(any_typed_machine const& user, byte_view& call) const {
-    type_view const type = user.has_agreed() ? agreed_type(user, call) : own_type(call);
+    detail::type_view const type = user.has_agreed() ? agreed_type(user, call) : own_type(call);
     byte_string kept;
-    for (std::size_t count = type.children() + 1; type.kind() == type_kind::open && count-- != 0;) {
-      auto const scanned = scan_call(call.subspan(sizeof(call_number)), type, count);
+    for (std::size_t count = type.children() + 1;
+         type.kind() == detail::type_kind::open && count-- != 0;) {
+      auto const scanned =
+          detail::scan_call(call.subspan(sizeof(detail::call_number)), type, count);
       if (!scanned && user.has_agreed()) continue;
-      if (scanned &&
-          call[sizeof(call_number) + scanned->head.size() - 1] != std::byte{scanned->head.count})
+      if (scanned && call[sizeof(detail::call_number) + scanned->head.size() - 1] !=
+                         std::byte{scanned->head.count})
         call = kept = encode_scanned(call, type, *scanned);
       break;
     }
@@ -103,23 +106,24 @@ class shard_versions {
   }
   /// Whether the call has the types that are in force, although this program cannot decode it.
   bool is_undecodable(any_typed_machine const& user, byte_view call) const {
-    type_view const type = user.has_agreed() ? agreed_type(user, call) : own_type(call);
-    return type && !has_retired(call) && scan_call(call.subspan(sizeof(call_number)), type) &&
+    detail::type_view const type = user.has_agreed() ? agreed_type(user, call) : own_type(call);
+    return type && !has_retired(call) &&
+           detail::scan_call(call.subspan(sizeof(detail::call_number)), type) &&
            user.completed(call).empty();
   }
   static bool lacks_members(byte_view call, machine_versions const& next) noexcept {
-    type_view const type = type_in(next, call);
-    if (type.kind() != type_kind::open) return false;
-    call_head head;
-    return head.get(call.subspan(sizeof(call_number))) && head.count < type.children();
+    detail::type_view const type = type_in(next, call);
+    if (type.kind() != detail::type_kind::open) return false;
+    detail::call_head head;
+    return head.get(call.subspan(sizeof(detail::call_number))) && head.count < type.children();
   }
   /// Of the response of `prepare`, as far as all replicas know it.
   static std::size_t vote_members(any_typed_machine const& user, byte_view call) noexcept {
-    type_view const type = agreed_type(user, call, call_role::vote);
-    return type.kind() != type_kind::any ? type.children() : all_members;
+    detail::type_view const type = agreed_type(user, call, detail::call_role::vote);
+    return type.kind() != detail::type_kind::any ? type.children() : detail::all_members;
   }
   bool has_retired(byte_view call) const noexcept {
-    auto const number = decode_prefix<call_number>(call);
+    auto const number = decode_prefix<detail::call_number>(call);
     struct_layout const* const own = number ? find_call(*known_, number->first) : nullptr;
     return own != nullptr && own->is_retired;
   }
@@ -141,7 +145,7 @@ class shard_versions {
   }
   /// A backup replaces the state, but not the version.
   void carry_over(any_typed_machine const& current, any_typed_machine& image) const {
-    if (!has_history_rules || (!is_logged(current) && !is_logged(image))) return;
+    if (!detail::has_history_rules || (!is_logged(current) && !is_logged(image))) return;
     execute(image, announcement(all_nodes, in_force(current), true));
     if (!is_logged(current)) return;
     machine_versions offered;
@@ -168,7 +172,7 @@ class shard_versions {
     auto const end = start + static_cast<std::ptrdiff_t>(encoded_size(user.agreed()));
     out.erase(std::copy(none.begin(), none.end(), out.begin() + start), out.begin() + end);
   }
-  static void write_to(any_typed_machine const& user, chunk_writer& to) {
+  static void write_to(any_typed_machine const& user, detail::chunk_writer& to) {
     if (!is_assumed(user)) return user.write_to(to);
     to.copy(to_bytes(agreed_version{}));
     std::size_t skip = encoded_size(user.agreed());
@@ -182,7 +186,7 @@ class shard_versions {
       to.copy(chunk.subspan(first, count));
       return !to.is_stopped();
     };
-    chunk_writer whole{&middle};
+    detail::chunk_writer whole{&middle};
     user.write_to(whole);
     whole.flush();
   }
@@ -195,19 +199,22 @@ class shard_versions {
  private:
   static constexpr node_id assumed{2};
 
-  static type_view agreed_type(any_typed_machine const& user, byte_view call,
-                               call_role role = call_role::request) noexcept {
-    std::size_t const number = number_of_call(call);
-    return type_of_call(schema_of(user.agreed(number / numbers_per_list).in_force),
-                        number % numbers_per_list, role);
+  static detail::type_view agreed_type(
+      any_typed_machine const& user, byte_view call,
+      detail::call_role role = detail::call_role::request) noexcept {
+    std::size_t const number = detail::number_of_call(call);
+    return detail::type_of_call(
+        detail::schema_of(user.agreed(number / detail::numbers_per_list).in_force),
+        number % detail::numbers_per_list, role);
   }
-  type_view own_type(byte_view call) const noexcept {
-    return known_ ? type_in(*known_, call) : type_view{};
+  detail::type_view own_type(byte_view call) const noexcept {
+    return known_ ? type_in(*known_, call) : detail::type_view{};
   }
-  static type_view type_in(machine_versions const& versions, byte_view call) noexcept {
-    std::size_t const list = number_of_call(call) / numbers_per_list;
+  static detail::type_view type_in(machine_versions const& versions, byte_view call) noexcept {
+    std::size_t const list = detail::number_of_call(call) / detail::numbers_per_list;
     if (list >= versions.size()) return {};
-    return type_of_call(schema_of(versions[list]), number_of_call(call) % numbers_per_list);
+    return detail::type_of_call(detail::schema_of(versions[list]),
+                                detail::number_of_call(call) % detail::numbers_per_list);
   }
   static bool is_assumed(any_typed_machine const& user) noexcept {
     return user.has_agreed() && user.agreed().heard.front().node == assumed;
@@ -237,6 +244,6 @@ class shard_versions {
   std::shared_ptr<machine_versions const> original_;
 };
 
-}  // namespace synod::inline SYNOD_ABI::detail::sharding
+}  // namespace synod::inline SYNOD_ABI::runtime::sharding
 
 #include "synod/base/detail/restore_macros.inc"

@@ -14,8 +14,7 @@
 #include "synod/machine/fallible.hpp"
 #include "synod/service/transaction_types.hpp"
 
-namespace synod::inline SYNOD_ABI::detail {
-namespace sharding {
+namespace synod::inline SYNOD_ABI::runtime::sharding {
 
 struct prepare_hook {
   auto operator()(auto& owner, auto const&... all) const -> decltype(owner.prepare(all...)) {
@@ -58,13 +57,14 @@ using hook_result_t = typename decltype(hook_result<Hook, State, Call>())::type;
 /// `apply` also reports failures by status. `void` would drop the failure of such an `apply`.
 template <class Vote, class Response>
 concept is_vote =
-    (std::is_void_v<Vote> && !std::same_as<Response, bool> && !may_reject<Response>) ||
+    (std::is_void_v<Vote> && !std::same_as<Response, bool> && !detail::may_reject<Response>) ||
     std::same_as<Vote, bool> || std::same_as<Vote, fallible<>> || is_prepare_result<Vote> ||
-    (may_reject<Vote> && may_reject<Response> && !std::same_as<Vote, fallible<bool>>);
+    (detail::may_reject<Vote> && detail::may_reject<Response> &&
+     !std::same_as<Vote, fallible<bool>>);
 
 template <class State, class Call>
-consteval transaction_hook::id wrong_for_call() {
-  using hook = transaction_hook;
+consteval detail::transaction_hook::id wrong_for_call() {
+  using hook = detail::transaction_hook;
   if constexpr (!std::same_as<Call, retired> && command_of<Call, State>) {
     using vote = hook_result_t<prepare_hook, State, Call>;
     if constexpr (std::same_as<vote, no_hook>) {
@@ -75,7 +75,7 @@ consteval transaction_hook::id wrong_for_call() {
       };
       if (takes_mutable_call) return hook::prepare;
     } else {
-      if (!is_vote<vote, typename answer_type<State, Call>::type>) return hook::bad_vote;
+      if (!is_vote<vote, typename detail::answer_type<State, Call>::type>) return hook::bad_vote;
       if (!std::is_void_v<hook_result_t<commit_hook, State, Call>>) return hook::commit;
       if (!std::is_void_v<hook_result_t<abort_hook, State, Call>>) return hook::abort;
     }
@@ -89,8 +89,8 @@ concept prepares = !std::same_as<Call, retired> && command_of<Call, State> &&
 
 /// Without a `prepare` for any of its commands, none of the three would be called.
 template <class State, class... Calls>
-consteval transaction_hook::id wrong_for_state() {
-  using hook = transaction_hook;
+consteval detail::transaction_hook::id wrong_for_state() {
+  using hook = detail::transaction_hook;
   constexpr bool is_used = (prepares<State, Calls> || ...);
   return SYNOD_HAS_MEMBER(hook, State, prepare, is_used) ||
                  SYNOD_HAS_MEMBER(hook, State, commit, is_used) ||
@@ -101,23 +101,25 @@ consteval transaction_hook::id wrong_for_state() {
 
 struct transaction_check {
   template <class State, class... Calls>
-  using of = first_finding<finding_of<wrong_for_call<State, Calls>(), Calls>...,
-                           finding_of<wrong_for_state<State, Calls...>(), State>>;
+  using of = detail::first_finding<detail::finding_of<wrong_for_call<State, Calls>(), Calls>...,
+                                   detail::finding_of<wrong_for_state<State, Calls...>(), State>>;
 };
 
 template <class Machine>
 consteval auto find_sharded_mistake() {
-  if constexpr (has_right_hooks<Machine> && !is_disk_machine<Machine>) {
+  if constexpr (detail::has_right_hooks<Machine> && !detail::is_disk_machine<Machine>) {
     return detail::find_in_machine<transaction_check, Machine>();
   } else {
-    return machine_finding<Machine>{};
+    return detail::machine_finding<Machine>{};
   }
 }
 /// Includes the checks of any typed machine.
 template <class Machine>
 using sharded_report = typename decltype(find_sharded_mistake<Machine>())::report;
 
-}  // namespace sharding
+}  // namespace synod::inline SYNOD_ABI::runtime::sharding
+
+namespace synod::inline SYNOD_ABI::detail {
 
 template <transaction_hook::id Wrong, class Type>
 struct hook_report<Wrong, Type> {

@@ -15,7 +15,7 @@
 #include "synod/runtime/shard/base/transaction_messages.hpp"
 #include "synod/runtime/shard/machine/transaction_checks.hpp"
 
-namespace synod::inline SYNOD_ABI::detail::sharding {
+namespace synod::inline SYNOD_ABI::runtime::sharding {
 
 template <class Machine, class Call>
 byte_string call_bytes(Call const& call) {
@@ -28,7 +28,7 @@ byte_string call_bytes(Call const& call) {
 template <class Call, class Machine>
 auto& hook_owner(Machine& whole, context& in) {
   auto& receiver = detail::receiver_of<Call>(whole);
-  if constexpr (is_part<std::remove_reference_t<decltype(receiver)>>) {
+  if constexpr (detail::is_part<std::remove_reference_t<decltype(receiver)>>) {
     in.version = receiver.version.value_or(0);
     return receiver.state;
   } else {
@@ -75,15 +75,15 @@ auto call_prepare(Machine& whole, context const& in, transaction id, Call const&
     return run().vote();
   } else {
     static_assert(sizeof(sharded_report<Machine>) != 0);
-    return fallible<typename without_rejection<returned>::type>(run());
+    return fallible<typename detail::without_rejection<returned>::type>(run());
   }
 }
 
 template <class Machine, class Call>
 auto participant_response_type() {
   if constexpr (transactional<Call, Machine>) {
-    return without_rejection<decltype(sharding::call_prepare(std::declval<Machine&>(), {}, {},
-                                                             std::declval<Call const&>()))>{};
+    return detail::without_rejection<decltype(sharding::call_prepare(
+        std::declval<Machine&>(), {}, {}, std::declval<Call const&>()))>{};
   } else if constexpr (question_of<Call, Machine>) {
     using response = answer_of<Machine, Call>;
     return std::conditional<std::is_void_v<response>, std::monostate, response>{};
@@ -95,6 +95,6 @@ auto participant_response_type() {
 template <class Machine, class Call>
 using participant_response = typename decltype(participant_response_type<Machine, Call>())::type;
 
-}  // namespace synod::inline SYNOD_ABI::detail::sharding
+}  // namespace synod::inline SYNOD_ABI::runtime::sharding
 
 #include "synod/base/detail/restore_macros.inc"

@@ -14,7 +14,7 @@
 #include "synod/base/abi.hpp"
 #include "synod/runtime/shard/base/transaction_messages.hpp"
 
-namespace synod::inline SYNOD_ABI::detail::sharding {
+namespace synod::inline SYNOD_ABI::runtime::sharding {
 
 struct open_transaction {
   std::uint64_t ticket = 0;
@@ -60,6 +60,6 @@ struct transaction_table {
   }
 };
 
-}  // namespace synod::inline SYNOD_ABI::detail::sharding
+}  // namespace synod::inline SYNOD_ABI::runtime::sharding
 
 #include "synod/base/detail/restore_macros.inc"

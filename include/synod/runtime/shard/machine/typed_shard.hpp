@@ -18,9 +18,9 @@
 #include "synod/runtime/shard/machine/transaction_hooks.hpp"
 #include "synod/service/call_type.hpp"
 
-namespace synod::inline SYNOD_ABI::detail::sharding {
+namespace synod::inline SYNOD_ABI::runtime::sharding {
 
-template <class Machine, class List = all_calls<Machine>>
+template <class Machine, class List = detail::all_calls<Machine>>
 class hook_dispatch;
 
 template <class Machine, class... Calls>
@@ -29,16 +29,16 @@ class hook_dispatch<Machine, calls<Calls...>> {
 
  public:
   static constexpr std::array<bool, sizeof...(Calls)> has_hooks{transactional<Calls, Machine>...};
-  static constexpr std::array<call_type, sizeof...(Calls)> admission{
-      call_type{.number = number_in<Calls>(typename routing<Machine>::lists{}),
-                .allowed_when_full = is_allowed_when_full<Calls>(),
-                .is_administrative = is_administrative<Calls>}...};
+  static constexpr std::array<detail::call_type, sizeof...(Calls)> admission{detail::call_type{
+      .number = detail::number_in<Calls>(typename detail::routing<Machine>::lists{}),
+      .allowed_when_full = detail::is_allowed_when_full<Calls>(),
+      .is_administrative = detail::is_administrative<Calls>}...};
 
   static std::size_t run(any_typed_machine& held, hook_phase phase, context const& in,
                          transaction id, byte_view command, std::span<std::byte> out) noexcept {
     context versioned = in;
     versioned.version =
-        held.has_agreed() ? held.agreed().in_force.rules : declared_version<Machine>;
+        held.has_agreed() ? held.agreed().in_force.rules : detail::declared_version<Machine>;
     // `held` is mutable, but exposes its value only as const.
     invocation one{
         const_cast<Machine&>(held.value<Machine>()),           phase, versioned, id, command,
@@ -55,17 +55,18 @@ class hook_dispatch<Machine, calls<Calls...>> {
     context in;
     transaction id;
     byte_view command;
-    response_sink vote;
+    detail::response_sink vote;
   };
 
   template <class Call>
   static bool try_run([[maybe_unused]] invocation& one, [[maybe_unused]] std::size_t& size) {
     if constexpr (transactional<Call, Machine>) {
-      if (number_of_call(one.command) != number_in<Call>(typename routing<Machine>::lists{}))
+      if (detail::number_of_call(one.command) !=
+          detail::number_in<Call>(typename detail::routing<Machine>::lists{}))
         return false;
       Call call{};
-      call_head head;
-      if (detail::get_any_form(one.command.subspan(sizeof(call_number)), call, head).code !=
+      detail::call_head head;
+      if (detail::get_any_form(one.command.subspan(sizeof(detail::call_number)), call, head).code !=
           errc::ok)
         return false;
       one.vote.form = head.form;
@@ -73,11 +74,11 @@ class hook_dispatch<Machine, calls<Calls...>> {
       try {
         size = run_phase(one, call);
       } catch (std::exception const& thrown) {
-        thrown_at(one.in, qualified_type_name<Call>(), thrown.what(), one.command,
-                  hook_name(one.phase));
+        detail::thrown_at(one.in, detail::qualified_type_name<Call>(), thrown.what(), one.command,
+                          hook_name(one.phase));
       } catch (...) {
-        thrown_at(one.in, qualified_type_name<Call>(), "something", one.command,
-                  hook_name(one.phase));
+        detail::thrown_at(one.in, detail::qualified_type_name<Call>(), "something", one.command,
+                          hook_name(one.phase));
       }
 #else
       size = run_phase(one, call);
@@ -87,7 +88,7 @@ class hook_dispatch<Machine, calls<Calls...>> {
   }
   template <class Call>
   static std::size_t run_phase(invocation const& one, Call const& call) {
-    lease_scope const scope{one.whole};
+    detail::lease_scope const scope{one.whole};
     if (one.phase == hook_phase::prepare) return prepare(one, call);
     if (one.phase == hook_phase::commit) {
       sharding::call_hook<commit_hook>(one.whole, one.in, one.id, call);
@@ -99,7 +100,7 @@ class hook_dispatch<Machine, calls<Calls...>> {
   }
   template <class Call>
   static std::size_t prepare(invocation const& one, Call const& call) {
-    if constexpr (has_leases<Machine> && names_lease<Call>) {
+    if constexpr (detail::has_leases<Machine> && detail::names_lease<Call>) {
       if (!one.in.has_lease(call.lease))
         return write_status(call_status::lease_expired, one.vote.out);
     }
@@ -133,15 +134,16 @@ local_program program_of() {
   }
   own.signature = signature_of(own.versions, dispatch::has_hooks);
   local_program program{own};
-  program.types = describe_program<Machine, true>();
-  if constexpr (is_composed<Machine>) {
-    using owners = typename joined_lists<calls<Machine>, typename routing<Machine>::parts>::type;
+  program.types = detail::describe_program<Machine, true>();
+  if constexpr (detail::is_composed<Machine>) {
+    using owners = typename detail::joined_lists<calls<Machine>,
+                                                 typename detail::routing<Machine>::parts>::type;
     replay::reduce(program.released, dispatch::has_hooks, owners{},
-                   typename routing<Machine>::lists{});
+                   typename detail::routing<Machine>::lists{});
   }
   return program;
 }
 
-}  // namespace synod::inline SYNOD_ABI::detail::sharding
+}  // namespace synod::inline SYNOD_ABI::runtime::sharding
 
 #include "synod/base/detail/restore_macros.inc"

@@ -12,7 +12,7 @@
 #include "synod/runtime/shard/map/rebalancer.hpp"
 #include "synod/runtime/shard/map/replica_mover.hpp"
 
-namespace synod::inline SYNOD_ABI::detail::sharding {
+namespace synod::inline SYNOD_ABI::runtime::sharding {
 
 /// The notifications only set timers, so they never change a group.
 class control_plane final : public group_observer {
@@ -51,4 +51,4 @@ class control_plane final : public group_observer {
   leader_balancer leaders_{node_};
 };
 
-}  // namespace synod::inline SYNOD_ABI::detail::sharding
+}  // namespace synod::inline SYNOD_ABI::runtime::sharding

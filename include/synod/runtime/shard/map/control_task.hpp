@@ -15,7 +15,7 @@
 #include "synod/runtime/shard/base/shard_calls.hpp"
 #include "synod/runtime/shard/map/metadata_calls.hpp"
 
-namespace synod::inline SYNOD_ABI::detail::sharding {
+namespace synod::inline SYNOD_ABI::runtime::sharding {
 
 struct control_environment {
   node_id self;
@@ -56,7 +56,7 @@ class control_task {
 
   instant now() const { return node_.calls.clock().now(); }
   void run_within(duration delay) {
-    scheduler& clock = node_.calls.clock();
+    detail::scheduler& clock = node_.calls.clock();
     instant const due = clock.now() + delay;
     if (timer_ && timer_->first <= due) return;
     if (timer_) clock.cancel_timer(*timer_);
@@ -78,10 +78,10 @@ class control_task {
   control_environment const& node_;
 
  private:
-  std::optional<scheduler::timer> timer_;
+  std::optional<detail::scheduler::timer> timer_;
   std::shared_ptr<bool> alive_ = std::make_shared<bool>();
 };
 
-}  // namespace synod::inline SYNOD_ABI::detail::sharding
+}  // namespace synod::inline SYNOD_ABI::runtime::sharding
 
 #include "synod/base/detail/restore_macros.inc"

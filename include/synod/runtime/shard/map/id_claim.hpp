@@ -10,7 +10,7 @@
 #include "synod/base/abi.hpp"
 #include "synod/runtime/shard/map/control_task.hpp"
 
-namespace synod::inline SYNOD_ABI::detail::sharding {
+namespace synod::inline SYNOD_ABI::runtime::sharding {
 
 class id_claim final : public control_task {
  public:
@@ -37,6 +37,6 @@ class id_claim final : public control_task {
   bool is_asking_ = false;
 };
 
-}  // namespace synod::inline SYNOD_ABI::detail::sharding
+}  // namespace synod::inline SYNOD_ABI::runtime::sharding
 
 #include "synod/base/detail/restore_macros.inc"

@@ -12,7 +12,7 @@
 #include "synod/base/detail/backoff.hpp"
 #include "synod/runtime/shard/map/control_task.hpp"
 
-namespace synod::inline SYNOD_ABI::detail::sharding {
+namespace synod::inline SYNOD_ABI::runtime::sharding {
 
 /// Touches only groups that have the wrong leader, and only while the right one is up.
 class leader_balancer final : public control_task {
@@ -71,7 +71,7 @@ class leader_balancer final : public control_task {
       return false;
     retry_state& pause = backoffs_[group];
     if (time < pause.until) return false;
-    pause.delay = backoff{settling_time, max_backoff}.after(pause.delay);
+    pause.delay = detail::backoff{settling_time, max_backoff}.after(pause.delay);
     pause.until = time + pause.delay;
     node_.groups.transfer_leadership(group, preferred);
     return true;
@@ -83,6 +83,6 @@ class leader_balancer final : public control_task {
   bool needs_scan_ = false;
 };
 
-}  // namespace synod::inline SYNOD_ABI::detail::sharding
+}  // namespace synod::inline SYNOD_ABI::runtime::sharding
 
 #include "synod/base/detail/restore_macros.inc"

@@ -20,7 +20,7 @@
 #include "synod/runtime/shard/base/placement.hpp"
 #include "synod/runtime/shard/map/metadata_calls.hpp"
 
-namespace synod::inline SYNOD_ABI::detail::sharding {
+namespace synod::inline SYNOD_ABI::runtime::sharding {
 
 /// A map and the placement it is moving toward. A rejected command changes nothing.
 class map_editor {
@@ -88,7 +88,7 @@ class map_editor {
     return call_status::done;
   }
   call_status apply(metadata::update_nodes const& request) {
-    std::vector<adapters::detail::node_edit> edits;
+    std::vector<runtime::node_edit> edits;
     if (parse_node_edits(request.entries, edits)) return call_status::invalid_argument;
     std::vector<map_node> nodes = map_.nodes;
     for (auto const& edit : edits) {
@@ -261,6 +261,6 @@ class map_editor {
   std::map<node_id, std::uint32_t> held_;  // replicas on each node, including incoming ones
 };
 
-}  // namespace synod::inline SYNOD_ABI::detail::sharding
+}  // namespace synod::inline SYNOD_ABI::runtime::sharding
 
 #include "synod/base/detail/restore_macros.inc"

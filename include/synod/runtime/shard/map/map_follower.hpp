@@ -8,7 +8,7 @@
 #include "synod/base/mutant.hpp"
 #include "synod/runtime/shard/map/control_task.hpp"
 
-namespace synod::inline SYNOD_ABI::detail::sharding {
+namespace synod::inline SYNOD_ABI::runtime::sharding {
 
 /// A map lists a replica from the start of its move until its group has committed its removal. So
 /// any map that is at least as new as a replica, and lacks it, proves that it is out for good.
@@ -37,4 +37,4 @@ class map_follower final : public control_task {
   }
 };
 
-}  // namespace synod::inline SYNOD_ABI::detail::sharding
+}  // namespace synod::inline SYNOD_ABI::runtime::sharding

@@ -15,7 +15,7 @@
 #include "synod/machine/typed_machine.hpp"
 #include "synod/runtime/shard/base/shard_map.hpp"
 
-namespace synod::inline SYNOD_ABI::detail::sharding::metadata {
+namespace synod::inline SYNOD_ABI::runtime::sharding::metadata {
 
 /// Ignored if the group already has a map.
 struct initialize {
@@ -112,6 +112,6 @@ inline call_status outcome(call_status delivered, byte_view response) noexcept {
   return delivered == call_status::done ? detail::status_in(response) : delivered;
 }
 
-}  // namespace synod::inline SYNOD_ABI::detail::sharding::metadata
+}  // namespace synod::inline SYNOD_ABI::runtime::sharding::metadata
 
 #include "synod/base/detail/restore_macros.inc"

@@ -20,7 +20,7 @@
 #include "synod/runtime/shard/base/group_state.hpp"
 #include "synod/runtime/shard/map/map_editor.hpp"
 
-namespace synod::inline SYNOD_ABI::detail::sharding {
+namespace synod::inline SYNOD_ABI::runtime::sharding {
 
 /// Starts empty, because a node that joins later does not know the initial map.
 class metadata_state final : public group_state {
@@ -67,7 +67,7 @@ class metadata_state final : public group_state {
   bool can_freeze() const noexcept override { return true; }
   result<std::unique_ptr<group_state>> restored(byte_view saved) const override {
     auto state = std::make_unique<metadata_state>();
-    byte_reader from{saved};
+    detail::byte_reader from{saved};
     if (std::uint32_t first = 0; from.get(first) && first == has_disks) {
       if (!from.get(state->disks_)) return from.error();
       saved = saved.subspan(from.at());
@@ -121,6 +121,6 @@ inline std::unique_ptr<group_state> make_metadata_state() {
   return std::make_unique<metadata_state>();
 }
 
-}  // namespace synod::inline SYNOD_ABI::detail::sharding
+}  // namespace synod::inline SYNOD_ABI::runtime::sharding
 
 #include "synod/base/detail/restore_macros.inc"

@@ -16,7 +16,7 @@
 #include "synod/runtime/shard/map/metadata_state.hpp"
 #include "synod/runtime/shard/map/replay/unplanned_recovery.hpp"
 
-namespace synod::inline SYNOD_ABI::detail::sharding {
+namespace synod::inline SYNOD_ABI::runtime::sharding {
 
 class rebalancer final : public control_task {
  public:
@@ -128,6 +128,6 @@ class rebalancer final : public control_task {
   bool is_proposing_ = false;
 };
 
-}  // namespace synod::inline SYNOD_ABI::detail::sharding
+}  // namespace synod::inline SYNOD_ABI::runtime::sharding
 
 #include "synod/base/detail/restore_macros.inc"

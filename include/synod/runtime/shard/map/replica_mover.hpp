@@ -15,7 +15,7 @@
 #include "synod/base/mutant.hpp"
 #include "synod/runtime/shard/map/control_task.hpp"
 
-namespace synod::inline SYNOD_ABI::detail::sharding {
+namespace synod::inline SYNOD_ABI::runtime::sharding {
 
 /// Each step follows from the group's committed members, so any leader can resume a move. Two rules
 /// keep a stale map from reviving one that has ended:
@@ -169,7 +169,7 @@ class replica_mover final : public control_task {
     node_id successor = map.row(group)[mine.candidates_tried++ % map.replicas];
     if (successor == moving.from) successor = moving.to;
     if (!is_ready(group, successor)) return;
-    mine.pause = backoff{seconds(2), seconds(8)}.after(mine.pause);
+    mine.pause = detail::backoff{seconds(2), seconds(8)}.after(mine.pause);
     mine.retry_at = now() + mine.pause;
     node_.groups.transfer_leadership(group, successor);
   }
@@ -216,6 +216,6 @@ class replica_mover final : public control_task {
   bool is_sweep_due_ = false;
 };
 
-}  // namespace synod::inline SYNOD_ABI::detail::sharding
+}  // namespace synod::inline SYNOD_ABI::runtime::sharding
 
 #include "synod/base/detail/restore_macros.inc"

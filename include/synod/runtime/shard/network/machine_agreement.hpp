@@ -29,7 +29,7 @@
 #include "synod/runtime/shard/protocol/mesh_link.hpp"
 #include "synod/service/detail/service_error.hpp"
 
-namespace synod::inline SYNOD_ABI::detail::sharding {
+namespace synod::inline SYNOD_ABI::runtime::sharding {
 
 class machine_agreement {
  public:
@@ -77,9 +77,8 @@ class machine_agreement {
   /// Repeats the signature of a client whose calls agree with this program's. Any other client gets
   /// the signature that the service was created with, which `check_hello` compares.
   mesh_hello hello_for(mesh_hello const& client, mesh_hello ours) const {
-    bool const agrees =
-        !client.calls.empty() &&
-        !adapters::first_difference(client.calls, adapters::calls_in(own_.versions));
+    bool const agrees = !client.calls.empty() &&
+                        !runtime::first_difference(client.calls, runtime::calls_in(own_.versions));
     std::uint64_t const theirs = client.shard.settings.machine;
     bool const checks_itself = calls_.differs_from(client.peer.from.process);
     if (client.peer.from.process != 0) ours.peer.from.incarnation = calls_.hash();
@@ -172,7 +171,7 @@ class machine_agreement {
   }
   /// Empty if the program may run.
   static std::string fault_of(machine_program const& program, machine_program const& required,
-                              program_types types = {}) {
+                              detail::program_types types = {}) {
     std::string const where = mismatch_text(program.versions, required.versions, types);
     if (!program.agrees_with(required)) {
       return "another machine than the cluster" + where +
@@ -212,7 +211,7 @@ class machine_agreement {
     }
     keep_retired_calls(common.versions);
     auto const add_hooks_of = [&](machine_program const& program) {
-      for (call_number const number : program.transactional) {
+      for (detail::call_number const number : program.transactional) {
         if (find_call(common.versions, number) != nullptr &&
             std::ranges::count(common.transactional, number) == 0)
           common.transactional.push_back(number);
@@ -245,7 +244,7 @@ class machine_agreement {
   static void for_each_call(machine_versions& in, auto const& visit) {
     for (std::size_t n = 0; n < in.size(); ++n) {
       for (std::size_t place = 0; place < in[n].calls.size(); ++place)
-        visit(n * numbers_per_list + place, in[n].calls[place]);
+        visit(n * detail::numbers_per_list + place, in[n].calls[place]);
     }
   }
 
@@ -253,7 +252,7 @@ class machine_agreement {
   node_id self_;
   machine_program own_;
   std::uint64_t client_signature_ = 0;  // that a client of the same source presents
-  program_types types_;
+  detail::program_types types_;
   call_catalog calls_;
   std::optional<machine_history> history_;  // empty until the node has joined
   std::shared_ptr<machine_versions const> original_;
@@ -262,6 +261,6 @@ class machine_agreement {
   bool has_risen_ = false;
 };
 
-}  // namespace synod::inline SYNOD_ABI::detail::sharding
+}  // namespace synod::inline SYNOD_ABI::runtime::sharding
 
 #include "synod/base/detail/restore_macros.inc"

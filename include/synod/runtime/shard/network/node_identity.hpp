@@ -26,7 +26,7 @@
 #include "synod/runtime/shard/recovery/execute_plan.hpp"
 #include "synod/service/sharded_options.hpp"
 
-namespace synod::inline SYNOD_ABI::detail::sharding {
+namespace synod::inline SYNOD_ABI::runtime::sharding {
 
 /// Why a handshake fails.
 struct peer_verdict {
@@ -106,12 +106,12 @@ class node_identity {
   std::string obstacle() const {
     if (!map_) return "waiting to be added";
     if (!needs_all()) return "waiting for more of the initial nodes";
-    adapters::node_list missing;
+    runtime::node_list missing;
     for (node_id const node : ledger().initial_nodes) {
       if (!ledger().disks.contains(node)) missing.push_back({node, {}});
     }
-    return missing.empty() ? std::string{adapters::detail::listening_text}
-                           : adapters::detail::bootstrap_wait_text(missing);
+    return missing.empty() ? std::string{runtime::listening_text}
+                           : runtime::bootstrap_wait_text(missing);
   }
   /// Whether this is a new initial node, in its `listening_period`. Nobody can dial port 0.
   bool is_listening() const {
@@ -274,7 +274,7 @@ class node_identity {
           node_text(node) + " " + fault + "; check `data`, or replace the node under a new ID";
       return peer_verdict{why, node == self_ ? why : ""};
     };
-    auto const text_of = [&](adapters::detail::admission_fault const& fault) {
+    auto const text_of = [&](runtime::admission_fault const& fault) {
       if (fault.subject != node_id{}) return blame(fault.subject, fault_text(fault.reason.why)).why;
       return "the cluster was bootstrapped twice: " + node_text(self_) + " and " + node_text(peer) +
              " come from different bootstraps";
@@ -433,7 +433,7 @@ class node_identity {
   }
 
   static char const* fault_text(adapters::hello_refusal why) noexcept {
-    if (is_for_a_copy(why)) return "has run on another copy of its directory";
+    if (adapters::is_for_a_copy(why)) return "has run on another copy of its directory";
     return why == adapters::hello_refusal::lost_state
                ? "has less on its disk than it acknowledged: state was lost"
                : "has another disk than the one known for it";
@@ -456,6 +456,6 @@ class node_identity {
   bool is_bootstrapped_ = false;
 };
 
-}  // namespace synod::inline SYNOD_ABI::detail::sharding
+}  // namespace synod::inline SYNOD_ABI::runtime::sharding
 
 #include "synod/base/detail/restore_macros.inc"

@@ -18,7 +18,7 @@
 #include "synod/base/abi.hpp"
 #include "synod/runtime/shard/network/node_identity.hpp"
 
-namespace synod::inline SYNOD_ABI::detail::sharding {
+namespace synod::inline SYNOD_ABI::runtime::sharding {
 
 class mesh_events {
  public:
@@ -28,7 +28,7 @@ class mesh_events {
   virtual void on_listened() = 0;
   virtual void on_up(node_id, std::string const& client_address) = 0;
   virtual void on_down(node_id) = 0;
-  virtual std::optional<error> on_frame(node_id from, adapters::frame_kind, byte_view) = 0;
+  virtual std::optional<error> on_frame(node_id from, runtime::frame_kind, byte_view) = 0;
   /// Must stop the mesh.
   virtual void on_fatal(failure_kind, std::string const&) = 0;
 
@@ -36,9 +36,9 @@ class mesh_events {
   ~mesh_events() = default;
 };
 
-class node_mesh final : private adapters::detail::link_protocol {
+class node_mesh final : private runtime::link_protocol {
  public:
-  node_mesh(adapters::detail::alarm_queue& node, node_identity& identity,
+  node_mesh(runtime::alarm_queue& node, node_identity& identity,
             adapters::peer_options const& options, event_log& log, mesh_events& events)
       : node_(node),
         identity_(identity),
@@ -50,9 +50,9 @@ class node_mesh final : private adapters::detail::link_protocol {
   /// Addresses in `configured` override those in the map, until the map changes them.
   void start(std::vector<map_node> const& configured, std::string client_address) {
     client_address_ = std::move(client_address);
-    probation_ends_ = node_.now() + adapters::detail::bootstrap_probation;
+    probation_ends_ = node_.now() + runtime::bootstrap_probation;
     if (identity_.is_listening())
-      listening_ends_.set(node_.now() + adapters::detail::listening_period(links_.options()));
+      listening_ends_.set(node_.now() + runtime::listening_period(links_.options()));
     links_.network().start_accepting();
     for (map_node const& each : configured) add_peer(each);
     follow_map();
@@ -106,9 +106,9 @@ class node_mesh final : private adapters::detail::link_protocol {
   std::string const& last_rejection() const noexcept { return last_rejection_; }
 
  private:
-  using peer_link = adapters::detail::peer_link;
-  using link_stage = adapters::detail::link_stage;
-  using frame_kind = adapters::frame_kind;
+  using peer_link = runtime::peer_link;
+  using link_stage = runtime::link_stage;
+  using frame_kind = runtime::frame_kind;
 
   struct connection : mesh_link {
     using mesh_link::mesh_link;
@@ -319,7 +319,7 @@ class node_mesh final : private adapters::detail::link_protocol {
     events_.on_up(id, client_address);
   }
 
-  adapters::detail::alarm_queue& node_;
+  runtime::alarm_queue& node_;
   node_identity& identity_;
   event_log& log_;
   mesh_events& events_;
@@ -327,10 +327,10 @@ class node_mesh final : private adapters::detail::link_protocol {
   std::string client_address_;
   std::string last_rejection_;
   instant probation_ends_;
-  adapters::detail::alarm_queue::alarm listening_ends_{node_, [this] { end_listening(); }};
-  adapters::detail::peer_links links_;
+  runtime::alarm_queue::alarm listening_ends_{node_, [this] { end_listening(); }};
+  runtime::peer_links links_;
 };
 
-}  // namespace synod::inline SYNOD_ABI::detail::sharding
+}  // namespace synod::inline SYNOD_ABI::runtime::sharding
 
 #include "synod/base/detail/restore_macros.inc"

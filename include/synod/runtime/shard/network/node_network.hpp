@@ -24,11 +24,11 @@
 #include "synod/runtime/shard/network/shard_clients.hpp"
 #include "synod/service/sharded_metrics.hpp"
 
-namespace synod::inline SYNOD_ABI::detail::sharding {
+namespace synod::inline SYNOD_ABI::runtime::sharding {
 
 class node_network final : private mesh_events, private router_links, private server_links {
  public:
-  node_network(adapters::detail::alarm_queue& node, scheduler& clock, group_storage& storage,
+  node_network(runtime::alarm_queue& node, detail::scheduler& clock, group_storage& storage,
                sharded_options options, local_program machine, network_host& host,
                link_security tls = {})
       : node_(node),
@@ -46,18 +46,18 @@ class node_network final : private mesh_events, private router_links, private se
         clients_(node, identity_, storage, server_, log_, options_.max_clients, tls.clients),
         router_(std::make_shared<shard_router>(
             node, clock, static_cast<router_links&>(*this),
-            adapters::call_limits{
+            runtime::call_limits{
                 .timeout = options_.call_timeout,
                 .max_calls = options_.max_calls,
-                .max_waiting_bytes = adapters::detail::memory_plan{options_.memory_bytes}.lowered(
-                    adapters::call_limits{}.max_waiting_bytes,
-                    adapters::detail::memory_plan::waiting_calls)})),
+                .max_waiting_bytes = runtime::memory_plan{options_.memory_bytes}.lowered(
+                    runtime::call_limits{}.max_waiting_bytes,
+                    runtime::memory_plan::waiting_calls)})),
         tick_(node, [this] { tick(); }) {}
 
   /// After an error, destroy the network.
   maybe_error open(node_addresses const& at) {
-    using adapters::detail::blame;
-    server_.stamps_own_calls = adapters::detail::restricts_clients(options_);
+    using runtime::blame;
+    server_.stamps_own_calls = runtime::restricts_clients(options_);
     if (auto const failed = mesh_.listen(at.listen)) return blame(at.listen_option, *failed);
     if (auto const failed = at.clients ? clients_.listen(*at.clients, options_) : std::nullopt)
       return blame("clients", *failed);
@@ -125,13 +125,13 @@ class node_network final : private mesh_events, private router_links, private se
   }
 
   /// False: the peer is down, or its queue is full.
-  bool send(node_id to, adapters::detail::lane which, byte_view frame) {
+  bool send(node_id to, runtime::lane which, byte_view frame) {
     mesh_link const* const link = mesh_.link_to(to);
     if (link == nullptr) return false;
     note_activity();
-    return link->raw().send_in(which, 2, adapters::frame_kind::message, frame);
+    return link->raw().send_in(which, 2, runtime::frame_kind::message, frame);
   }
-  adapters::detail::link_lanes const* lanes_to(node_id peer) const {
+  runtime::link_lanes const* lanes_to(node_id peer) const {
     mesh_link const* const link = mesh_.link_to(peer);
     return link != nullptr ? &link->raw().lanes() : nullptr;
   }
@@ -376,11 +376,11 @@ class node_network final : private mesh_events, private router_links, private se
     host_.on_peer_down(id);
   }
 
-  std::optional<error> on_frame(node_id from, adapters::frame_kind kind, byte_view body) override {
-    if (kind == adapters::frame_kind::message) return host_.on_peer_frame(from, body);
-    if (kind == adapters::frame_kind::forwarded)
+  std::optional<error> on_frame(node_id from, runtime::frame_kind kind, byte_view body) override {
+    if (kind == runtime::frame_kind::message) return host_.on_peer_frame(from, body);
+    if (kind == runtime::frame_kind::forwarded)
       return read_calls(body, [&](call_record const& each) { return on_call(from, each); });
-    if (kind != adapters::frame_kind::ready) return unexpected_frame;
+    if (kind != runtime::frame_kind::ready) return unexpected_frame;
     auto const notice = decode<mesh_notice>(body);
     return notice ? on_notice(from, *notice) : notice.error();
   }
@@ -462,7 +462,7 @@ class node_network final : private mesh_events, private router_links, private se
     return transmit(hop.value, record);
   }
 
-  adapters::detail::alarm_queue& node_;
+  runtime::alarm_queue& node_;
   group_storage& storage_;
   sharded_options options_;
   local_program machine_;
@@ -485,9 +485,9 @@ class node_network final : private mesh_events, private router_links, private se
   node_id fetching_from_;
   bool was_active_ = false;  // since the mark was last raised
   bool is_closed_ = false;
-  adapters::detail::alarm_queue::alarm tick_;
+  runtime::alarm_queue::alarm tick_;
 };
 
-}  // namespace synod::inline SYNOD_ABI::detail::sharding
+}  // namespace synod::inline SYNOD_ABI::runtime::sharding
 
 #include "synod/base/detail/restore_macros.inc"

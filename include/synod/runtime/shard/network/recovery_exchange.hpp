@@ -17,7 +17,7 @@
 #include "synod/runtime/shard/network/node_mesh.hpp"
 #include "synod/runtime/shard/recovery/recovery_agreement.hpp"
 
-namespace synod::inline SYNOD_ABI::detail::sharding {
+namespace synod::inline SYNOD_ABI::runtime::sharding {
 
 class recovery_exchange {
  public:
@@ -28,7 +28,7 @@ class recovery_exchange {
   };
 
   /// The references outlive this object.
-  recovery_exchange(adapters::detail::alarm_queue& node, node_identity& identity, node_mesh& mesh,
+  recovery_exchange(runtime::alarm_queue& node, node_identity& identity, node_mesh& mesh,
                     event_log& log, handlers events)
       : node_(node), identity_(identity), mesh_(mesh), log_(log), events_(std::move(events)) {}
 
@@ -119,7 +119,7 @@ class recovery_exchange {
     events_.on_executed();
   }
 
-  adapters::detail::alarm_queue& node_;
+  runtime::alarm_queue& node_;
   node_identity& identity_;
   node_mesh& mesh_;
   event_log& log_;
@@ -128,9 +128,9 @@ class recovery_exchange {
   std::set<node_id> peers_;  // that are up, and know these messages
   std::vector<recovery_progress> early_;
   std::string reported_;
-  adapters::detail::alarm_queue::alarm step_{node_, [this] { step(); }};
+  runtime::alarm_queue::alarm step_{node_, [this] { step(); }};
 };
 
-}  // namespace synod::inline SYNOD_ABI::detail::sharding
+}  // namespace synod::inline SYNOD_ABI::runtime::sharding
 
 #include "synod/base/detail/restore_macros.inc"

@@ -18,7 +18,7 @@
 #include "synod/runtime/shard/protocol/mesh_frames.hpp"
 #include "synod/runtime/shard/protocol/network_ports.hpp"
 
-namespace synod::inline SYNOD_ABI::detail::sharding {
+namespace synod::inline SYNOD_ABI::runtime::sharding {
 
 /// The sender of a request: a node's ID, or a higher number for a client's connection.
 using origin_id = std::uint64_t;
@@ -50,9 +50,9 @@ inline bool is_valid_request(call_record const& request) {
     using machine::session_verb;
     byte_view const entry = each.next();
     if (entry.empty()) return false;
-    auto const verb = static_cast<session_verb>(entry.front());
-    if (verb != session_verb::open && verb != session_verb::request &&
-        verb != session_verb::close && verb != session_verb::set_limit)
+    auto const verb = static_cast<machine::session_verb>(entry.front());
+    if (verb != machine::session_verb::open && verb != machine::session_verb::request &&
+        verb != machine::session_verb::close && verb != machine::session_verb::set_limit)
       return false;
   }
   return true;
@@ -60,12 +60,12 @@ inline bool is_valid_request(call_record const& request) {
 
 class request_server {
  public:
-  using client_ptr = std::shared_ptr<adapters::detail::client_identity>;
+  using client_ptr = std::shared_ptr<runtime::client_identity>;
 
   /// Holds ten times `max_calls` requests, and twice that if the excess are proposals. Further
   /// ones are refused, and their senders retry.
   request_server(node_id self, std::size_t max_calls, network_host& host, server_links& links,
-                 adapters::detail::node_driver const& clock)
+                 runtime::node_driver const& clock)
       : self_(self), max_calls_(max_calls), host_(host), links_(links), requests_(clock) {}
 
   std::size_t size() const noexcept { return requests_.size(); }
@@ -74,7 +74,7 @@ class request_server {
 
   bool stamps_own_calls = false;
   /// Both outlive the requests.
-  void guard_by(adapters::detail::client_guard const& guard, call_catalog const& calls) noexcept {
+  void guard_by(runtime::client_guard const& guard, call_catalog const& calls) noexcept {
     guard_ = &guard;
     calls_ = &calls;
   }
@@ -133,14 +133,14 @@ class request_server {
 
  private:
   void dispatch_permitted(origin_id from, ticket id, call_record in, client_ptr const& client) {
-    using adapters::detail::client_guard;
+    using runtime::client_guard;
     auto const rules = [&] {
       return shard_access{host_, *calls_, in.group, in.verb == call_verb::query};
     };
     client_guard::responder const respond = [this, id](answer const& what) { on_answer(id, what); };
     if (in.verb == call_verb::query) {
       if (guard_->permits_query(rules(), *client, in.bytes)) return dispatch(from, id, in);
-      return respond(adapters::detail::denied_query());
+      return respond(runtime::denied_query());
     }
     constexpr std::size_t max_bytes = max_peer_frame_bytes / 2;
     auto const [entries, storage] =
@@ -179,13 +179,13 @@ class request_server {
   std::size_t max_calls_;
   network_host& host_;
   server_links& links_;
-  adapters::detail::request_table requests_;
+  runtime::request_table requests_;
   std::uint64_t last_ticket_ = 0;
   std::uint64_t relayed_ = 0;
-  adapters::detail::client_guard const* guard_ = nullptr;
+  runtime::client_guard const* guard_ = nullptr;
   call_catalog const* calls_ = nullptr;
 };
 
-}  // namespace synod::inline SYNOD_ABI::detail::sharding
+}  // namespace synod::inline SYNOD_ABI::runtime::sharding
 
 #include "synod/base/detail/restore_macros.inc"

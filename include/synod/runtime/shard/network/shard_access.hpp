@@ -16,9 +16,9 @@
 #include "synod/runtime/shard/map/metadata_calls.hpp"
 #include "synod/runtime/shard/protocol/network_ports.hpp"
 
-namespace synod::inline SYNOD_ABI::detail::sharding {
+namespace synod::inline SYNOD_ABI::runtime::sharding {
 
-class shard_access final : public adapters::detail::access_rules {
+class shard_access final : public runtime::access_rules {
  public:
   shard_access(network_host& host, call_catalog const& calls, group_id group, bool is_query)
       : host_(host), calls_(calls), group_(group), is_query_(is_query) {}
@@ -46,11 +46,11 @@ class shard_access final : public adapters::detail::access_rules {
   }
   template <class Request>
   static std::string name_of(Request const&) {
-    return call_catalog::unqualified(qualified_type_name<Request>());
+    return call_catalog::unqualified(detail::qualified_type_name<Request>());
   }
   static std::string change_in(byte_view request) {
     auto const text_of = [](auto const& one) {
-      using adapters::detail::audit_field;
+      using runtime::audit_field;
       std::string text = name_of(one);
       if constexpr (requires { one.group; }) text += " shard=" + std::to_string(one.group);
       if constexpr (requires { one.node; }) text += " node=" + std::to_string(one.node.value);
@@ -69,6 +69,6 @@ class shard_access final : public adapters::detail::access_rules {
   bool is_query_;
 };
 
-}  // namespace synod::inline SYNOD_ABI::detail::sharding
+}  // namespace synod::inline SYNOD_ABI::runtime::sharding
 
 #include "synod/base/detail/restore_macros.inc"

@@ -20,11 +20,11 @@
 #include "synod/runtime/shard/protocol/mesh_link.hpp"
 #include "synod/service/sharded_options.hpp"
 
-namespace synod::inline SYNOD_ABI::detail::sharding {
+namespace synod::inline SYNOD_ABI::runtime::sharding {
 
-class shard_clients final : private adapters::detail::client_codec {
+class shard_clients final : private runtime::client_codec {
  public:
-  shard_clients(adapters::detail::alarm_queue& node, node_identity const& identity,
+  shard_clients(runtime::alarm_queue& node, node_identity const& identity,
                 group_storage const& storage, request_server& server, event_log& log,
                 std::uint32_t max_clients, adapters::encryption* tls)
       : node_(node),
@@ -83,10 +83,10 @@ class shard_clients final : private adapters::detail::client_codec {
   }
 
  private:
-  using peer_link = adapters::detail::peer_link;
+  using peer_link = runtime::peer_link;
   using verdict = std::optional<adapters::peer_refusal>;
 
-  adapters::detail::cluster_identity identity() const override {
+  runtime::cluster_identity identity() const override {
     return identity_of(identity_, stored_restore(storage_));
   }
   result<verdict> check_hello(peer_link& link, byte_view body) override {
@@ -95,7 +95,7 @@ class shard_clients final : private adapters::detail::client_codec {
     link.hello = hello->peer;
     answer_ = identity_.hello_for_client(*hello);
     sends_schemas_ = identity_.machines().calls().differs_from(hello->peer.from.process);
-    is_probe_ = hello->peer.from.agrees_by == adapters::detail::any_protocol;
+    is_probe_ = hello->peer.from.agrees_by == runtime::any_protocol;
     return check(*hello);
   }
   verdict check(mesh_hello const& hello) const {
@@ -120,12 +120,12 @@ class shard_clients final : private adapters::detail::client_codec {
     raw.attachment = link;
     link->send_hello(answer_);
     if (sends_schemas_)
-      raw.send(2, adapters::frame_kind::ready, {}, identity_.machines().calls().schemas());
+      raw.send(2, runtime::frame_kind::ready, {}, identity_.machines().calls().schemas());
     link->send_notice(node_directory{identity_.map_version(), directory_.client_addresses});
   }
-  std::optional<error> on_request(origin_id from, peer_link& raw, adapters::frame_kind kind,
+  std::optional<error> on_request(origin_id from, peer_link& raw, runtime::frame_kind kind,
                                   byte_view body) override {
-    if (kind == adapters::frame_kind::forwarded) {
+    if (kind == runtime::frame_kind::forwarded) {
       return read_calls(body, [&](call_record const& each) {
         return raw.stage != mesh_link::link_stage::open ||
                server_.on_request(from, each, raw.client);
@@ -133,13 +133,13 @@ class shard_clients final : private adapters::detail::client_codec {
     }
     auto const notice = decode<mesh_notice>(body);
     auto const* const request = notice ? std::get_if<map_request>(&*notice) : nullptr;
-    if (kind != adapters::frame_kind::ready || request == nullptr) return unexpected_frame;
+    if (kind != runtime::frame_kind::ready || request == nullptr) return unexpected_frame;
     mesh_link::of(&raw)->send_notice(map_response{identity_.map_after(request->known_version)});
     return std::nullopt;
   }
   void on_disconnect(origin_id gone) override { server_.on_disconnect(gone); }
 
-  adapters::detail::alarm_queue& node_;
+  runtime::alarm_queue& node_;
   node_identity const& identity_;
   group_storage const& storage_;
   request_server& server_;
@@ -151,9 +151,9 @@ class shard_clients final : private adapters::detail::client_codec {
   bool sends_schemas_ = false;  // likewise
   node_directory directory_;
   bool has_new_addresses_ = false;
-  std::optional<adapters::detail::client_port> port_;
+  std::optional<runtime::client_port> port_;
 };
 
-}  // namespace synod::inline SYNOD_ABI::detail::sharding
+}  // namespace synod::inline SYNOD_ABI::runtime::sharding
 
 #include "synod/base/detail/restore_macros.inc"

@@ -10,7 +10,7 @@
 #include "synod/runtime/node/cluster_identity.hpp"
 #include "synod/runtime/shard/network/node_identity.hpp"
 
-namespace synod::inline SYNOD_ABI::detail::sharding {
+namespace synod::inline SYNOD_ABI::runtime::sharding {
 
 /// All zeros unless the service was restored.
 inline restore_notice stored_restore(group_storage const& storage) {
@@ -25,11 +25,11 @@ inline bool store_restore(group_storage& storage, restore_notice const& notice) 
 }
 
 /// It has no `id`, because nodes may settle on different ones if an initial node is removed early.
-inline adapters::detail::cluster_identity identity_of(node_identity const& node,
-                                                      restore_notice const& restore) {
-  adapters::detail::cluster_identity own{.restored = restore.era_floor,
-                                         .recovered = node.recovery().history().era_floor,
-                                         .ancestor = restore.ancestor};
+inline runtime::cluster_identity identity_of(node_identity const& node,
+                                             restore_notice const& restore) {
+  runtime::cluster_identity own{.restored = restore.era_floor,
+                                .recovered = node.recovery().history().era_floor,
+                                .ancestor = restore.ancestor};
   if (!node.may_serve()) return {};
   // A backup has one of the first two; see `node_view::best_id`.
   for (std::uint64_t const name : {node.cluster_id(), node.origin(), restore.ancestor}) {
@@ -43,6 +43,6 @@ inline adapters::detail::cluster_identity identity_of(node_identity const& node,
   return own;
 }
 
-}  // namespace synod::inline SYNOD_ABI::detail::sharding
+}  // namespace synod::inline SYNOD_ABI::runtime::sharding
 
 #include "synod/base/detail/restore_macros.inc"

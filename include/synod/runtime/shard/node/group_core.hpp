@@ -13,7 +13,7 @@
 #include "synod/raft/core.hpp"
 #include "synod/runtime/shard/log/group_log.hpp"
 
-namespace synod::inline SYNOD_ABI::detail::sharding {
+namespace synod::inline SYNOD_ABI::runtime::sharding {
 
 class pausable_clock {
  public:
@@ -79,6 +79,6 @@ class group_core : public raft::core<raft_on_group_log> {
   pausable_clock* clock_ = nullptr;
 };
 
-}  // namespace synod::inline SYNOD_ABI::detail::sharding
+}  // namespace synod::inline SYNOD_ABI::runtime::sharding
 
 #include "synod/base/detail/restore_macros.inc"

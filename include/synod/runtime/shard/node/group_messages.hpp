@@ -23,7 +23,7 @@
 #include "synod/runtime/shard/base/ids.hpp"
 #include "synod/runtime/wire/frame_lanes.hpp"
 
-namespace synod::inline SYNOD_ABI::detail::sharding {
+namespace synod::inline SYNOD_ABI::runtime::sharding {
 
 enum class sleep_signal : std::uint8_t {
   none,
@@ -50,16 +50,16 @@ SYNOD_FLATTEN inline void append_message(std::vector<std::byte>& batch,
   auto const put = [&](auto const&... fields) {
     std::size_t const offset = batch.size();
     batch.resize((offset + ... + encoded_size(fields)));
-    byte_writer out{batch.data() + offset};
+    detail::byte_writer out{batch.data() + offset};
     (out.put(fields), ...);
   };
   byte_view const bytes = message.attached.bytes;
   put(message.group, generation_of(message.from), generation_of(message.to), message.signal,
-      message.body, message.attached.entries, static_cast<length_field>(bytes.size()));
+      message.body, message.attached.entries, static_cast<detail::length_field>(bytes.size()));
   batch.insert(batch.end(), bytes.begin(), bytes.end());
 }
 
-SYNOD_FLATTEN inline bool read_fields(byte_reader& in, group_message& message,
+SYNOD_FLATTEN inline bool read_fields(detail::byte_reader& in, group_message& message,
                                       std::uint32_t& sender, std::uint32_t& receiver) {
   return in.get(message.group) && in.get(sender) && in.get(receiver) && in.get(message.signal) &&
          in.get(message.body) && in.get(message.attached.entries) && in.get(message.attached.bytes);
@@ -67,7 +67,7 @@ SYNOD_FLATTEN inline bool read_fields(byte_reader& in, group_message& message,
 
 /// Calls `each(message)` up to the first malformed one. `from` and `to` are nodes.
 error read_messages(byte_view batch, node_id from, node_id to, auto const& each) {
-  for (byte_reader in{batch}; in.at() != batch.size();) {
+  for (detail::byte_reader in{batch}; in.at() != batch.size();) {
     group_message message;
     std::uint32_t sender = 0;
     std::uint32_t receiver = 0;
@@ -85,13 +85,13 @@ error read_messages(byte_view batch, node_id from, node_id to, auto const& each)
   return {};
 }
 
-using adapters::detail::lane;
+using runtime::lane;
 
-inline lane lane_of(group_message const& message) noexcept {
-  if (message.signal == sleep_signal::forwarded) return lane::requests;
+inline runtime::lane lane_of(group_message const& message) noexcept {
+  if (message.signal == sleep_signal::forwarded) return runtime::lane::requests;
   bool const is_raft =
       message.signal == sleep_signal::none || message.signal == sleep_signal::sleep;
-  return is_raft ? adapters::detail::lane_of(message.body) : lane::control;
+  return is_raft ? runtime::lane_of(message.body) : runtime::lane::control;
 }
 
 /// The messages of one turn.
@@ -110,7 +110,8 @@ class group_outbox {
   /// Calls `send(node, lane, batch)`, which may add messages for the next flush.
   void flush(auto const& send) {
     for (auto& [node, queue] : std::exchange(queues_, {})) {
-      for (lane const which : {lane::control, lane::entries, lane::requests, lane::snapshots}) {
+      for (runtime::lane const which : {runtime::lane::control, runtime::lane::entries,
+                                        runtime::lane::requests, runtime::lane::snapshots}) {
         for (auto& batch : queue.lanes[static_cast<std::size_t>(which)]) {
           send(node, which, std::as_const(batch));
           if (spares_.size() < max_spares && batch.capacity() <= batch_bytes)
@@ -143,6 +144,6 @@ class group_outbox {
   batches spares_;
 };
 
-}  // namespace synod::inline SYNOD_ABI::detail::sharding
+}  // namespace synod::inline SYNOD_ABI::runtime::sharding
 
 #include "synod/base/detail/restore_macros.inc"

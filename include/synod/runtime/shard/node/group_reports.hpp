@@ -17,7 +17,7 @@
 #include "synod/runtime/shard/node/shard_replica.hpp"
 #include "synod/service/detail/node_metrics.hpp"
 
-namespace synod::inline SYNOD_ABI::detail::sharding {
+namespace synod::inline SYNOD_ABI::runtime::sharding {
 
 inline std::string shard_label(group_id group) {
   return group == metadata_group ? "metadata" : std::to_string(group);
@@ -51,7 +51,7 @@ class event_digest {
   std::map<std::string_view, line> lines_;
 };
 
-inline void write_groups(metrics_writer& out, std::span<shard_replica const* const> all) {
+inline void write_groups(detail::metrics_writer& out, std::span<shard_replica const* const> all) {
   auto const count = [&](auto const& is_counted) {
     return static_cast<std::uint64_t>(std::count_if(all.begin(), all.end(), is_counted));
   };
@@ -72,14 +72,15 @@ inline void write_groups(metrics_writer& out, std::span<shard_replica const* con
           count([](auto* group) { return !group->raft_state().leader; }));
 }
 
-inline void write_replicas(metrics_writer& out, std::span<shard_replica const* const> groups,
-                           adapters::detail::state_check<shard_replica> const& check) {
+inline void write_replicas(detail::metrics_writer& out,
+                           std::span<shard_replica const* const> groups,
+                           runtime::state_check<shard_replica> const& check) {
   using group = shard_replica const&;
-  using guard_type = adapters::detail::divergence_guard;
+  using guard_type = runtime::divergence_guard;
   auto const each = [&](char const* name, char const* help, auto const& value_of) {
     out.family(name, help);
     for (shard_replica const* const one : groups)
-      out.sample(value_of(*one), metrics_writer::label("shard", shard_label(one->id())));
+      out.sample(value_of(*one), detail::metrics_writer::label("shard", shard_label(one->id())));
   };
   auto const each_index = [&](char const* name, char const* help, auto index) {
     each(name, help, [&](group g) {
@@ -107,6 +108,6 @@ inline void write_replicas(metrics_writer& out, std::span<shard_replica const* c
        [](group g) { return g.space.bytes(); });
 }
 
-}  // namespace synod::inline SYNOD_ABI::detail::sharding
+}  // namespace synod::inline SYNOD_ABI::runtime::sharding
 
 #include "synod/base/detail/restore_macros.inc"

@@ -16,7 +16,7 @@
 #include "synod/runtime/wire/link_lanes.hpp"
 #include "synod/service/service_options.hpp"
 
-namespace synod::inline SYNOD_ABI::detail::sharding {
+namespace synod::inline SYNOD_ABI::runtime::sharding {
 
 /// The node around a `shard_host`.
 class host_port : public group_observer {
@@ -26,13 +26,13 @@ class host_port : public group_observer {
   /// Until it does, the node creates no replica.
   virtual bool owns_its_id() const { return true; }
   virtual version_goal const& wanted_version() const = 0;
-  virtual bool send(node_id, adapters::detail::lane, byte_view batch) = 0;
+  virtual bool send(node_id, runtime::lane, byte_view batch) = 0;
   /// Null unless the node is connected.
-  virtual adapters::detail::link_lanes const* link_to(node_id) const { return nullptr; }
+  virtual runtime::link_lanes const* link_to(node_id) const { return nullptr; }
   /// Must not call the host, except for `cancel_query`.
   virtual void on_answer(ticket, answer const&) = 0;
   /// For all peers. Until the first call, they assume the default.
-  virtual void publish(adapters::detail::space_report const&) = 0;
+  virtual void publish(runtime::space_report const&) = 0;
   virtual void on_elected(group_id) = 0;
   /// Called once in each era, for each data shard that has caught up.
   virtual void check_initial_state(group_id, group_sessions const& current) = 0;
@@ -44,6 +44,6 @@ class host_port : public group_observer {
   ~host_port() = default;
 };
 
-}  // namespace synod::inline SYNOD_ABI::detail::sharding
+}  // namespace synod::inline SYNOD_ABI::runtime::sharding
 
 #include "synod/base/detail/restore_macros.inc"

@@ -24,12 +24,12 @@
 #include "synod/runtime/shard/machine/shard_state.hpp"
 #include "synod/runtime/shard/node/shard_host.hpp"
 
-namespace synod::inline SYNOD_ABI::detail::sharding {
+namespace synod::inline SYNOD_ABI::runtime::sharding {
 
 class image_server {
  public:
   /// The references outlive this object.
-  image_server(adapters::detail::alarm_queue& node, shard_host const& host,
+  image_server(runtime::alarm_queue& node, shard_host const& host,
                background_workers const& workers)
       : node_(node), host_(host), workers_(workers) {}
 
@@ -208,14 +208,14 @@ class image_server {
     }
   }
 
-  adapters::detail::alarm_queue& node_;
+  runtime::alarm_queue& node_;
   shard_host const& host_;
   background_workers const& workers_;
   std::size_t request_bytes_ = request_bytes(pinned_image{}).size();
   std::map<std::uint64_t, image> images_;
-  adapters::detail::alarm_queue::alarm expiry_{node_, [this] { expire(); }};
+  runtime::alarm_queue::alarm expiry_{node_, [this] { expire(); }};
 };
 
-}  // namespace synod::inline SYNOD_ABI::detail::sharding
+}  // namespace synod::inline SYNOD_ABI::runtime::sharding
 
 #include "synod/base/detail/restore_macros.inc"

@@ -21,7 +21,7 @@
 #include "synod/runtime/shard/node/shard_host.hpp"
 #include "synod/service/detail/status_report.hpp"
 
-namespace synod::inline SYNOD_ABI::detail::sharding {
+namespace synod::inline SYNOD_ABI::runtime::sharding {
 
 /// A view for one moment. It visits every group.
 class node_health {
@@ -75,7 +75,7 @@ class node_health {
     return shortage_text(numbers_of(seen_.full), limits.is_over_quota, limits.is_log_full);
   }
 
-  void add_metrics(metrics_writer& out) const {
+  void add_metrics(detail::metrics_writer& out) const {
     write_nodes(out, map_.nodes.size(), numbers_of(seen_.down));
     out.add("shards_without_majority",
             "Shards of the whole service for which this node is not connected to a majority.",
@@ -88,7 +88,7 @@ class node_health {
             static_cast<std::uint64_t>(
                 std::count_if(map_.moves.begin(), map_.moves.end(), is_blocked)));
   }
-  void add_tables(status_report& to) const {
+  void add_tables(detail::status_report& to) const {
     auto& nodes = to.table("Members", {"ID", "address", "zone", "state"}, map_.nodes.size());
     for (map_node const& each : map_.nodes) {
       if (seen_.is_down(each.id)) nodes.mark_next();
@@ -155,6 +155,6 @@ class node_health {
   cluster_health seen_;
 };
 
-}  // namespace synod::inline SYNOD_ABI::detail::sharding
+}  // namespace synod::inline SYNOD_ABI::runtime::sharding
 
 #include "synod/base/detail/restore_macros.inc"

@@ -17,7 +17,7 @@
 #include "synod/runtime/shard/transactions/key_names.hpp"
 #include "synod/runtime/shard/transactions/resolver.hpp"
 
-namespace synod::inline SYNOD_ABI::detail::sharding {
+namespace synod::inline SYNOD_ABI::runtime::sharding {
 
 inline recovery_verdict verdict_on(recovery_state const& recovery, transaction id,
                                    open_transaction const& part) {
@@ -133,6 +133,6 @@ class operator_queries {
   machine_versions const& versions_;
 };
 
-}  // namespace synod::inline SYNOD_ABI::detail::sharding
+}  // namespace synod::inline SYNOD_ABI::runtime::sharding
 
 #include "synod/base/detail/restore_macros.inc"

@@ -20,7 +20,7 @@
 #include "synod/runtime/shard/machine/group_machine.hpp"
 #include "synod/service/sharded_options.hpp"
 
-namespace synod::inline SYNOD_ABI::detail::sharding {
+namespace synod::inline SYNOD_ABI::runtime::sharding {
 
 inline constexpr std::size_t max_proposal_bytes = std::size_t{2} << 20;
 
@@ -37,7 +37,7 @@ inline replica_options replica_settings(sharded_options const& options, std::siz
   chosen.keep_entries = std::min(chosen.keep_entries, chosen.snapshot_entries);
   if (has_workers) chosen.snapshot_in_place_bytes = options.snapshot_in_place_bytes;
   if (options.memory_bytes != 0) {
-    using plan = adapters::detail::memory_plan;
+    using plan = runtime::memory_plan;
     plan const memory{options.memory_bytes};
     chosen.max_keyed_bytes = memory.lowered(chosen.max_keyed_bytes, plan::watches) / shards;
     chosen.max_waiting_bytes = std::max(
@@ -47,14 +47,14 @@ inline replica_options replica_settings(sharded_options const& options, std::siz
 }
 
 inline std::uint32_t kept_response_bytes(sharded_options const& options, group_id group) noexcept {
-  return adapters::detail::memory_plan{group == metadata_group ? 0 : options.memory_bytes}
+  return runtime::memory_plan{group == metadata_group ? 0 : options.memory_bytes}
       .kept_response_bytes(max_group_response_bytes, options.shards);
 }
 
 /// Before any snapshot is loaded.
 inline maybe_error check_stored_size(sharded_options const& options, group_storage& storage) {
-  adapters::detail::memory_plan plan{options.memory_bytes};
-  char const* const note = adapters::detail::memory_plan::size_note;
+  runtime::memory_plan plan{options.memory_bytes};
+  char const* const note = runtime::memory_plan::size_note;
   std::string const last_size = record_text(storage, note);
   std::string const size = plan.size_text();
   if (size == last_size) return std::nullopt;
@@ -67,6 +67,6 @@ inline maybe_error check_stored_size(sharded_options const& options, group_stora
   return plan.failure();
 }
 
-}  // namespace synod::inline SYNOD_ABI::detail::sharding
+}  // namespace synod::inline SYNOD_ABI::runtime::sharding
 
 #include "synod/base/detail/restore_macros.inc"

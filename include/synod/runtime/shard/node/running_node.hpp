@@ -25,13 +25,13 @@
 #include "synod/runtime/shard/node/shard_node.hpp"
 #include "synod/runtime/shard/transactions/resolver.hpp"
 
-namespace synod::inline SYNOD_ABI::detail::sharding {
+namespace synod::inline SYNOD_ABI::runtime::sharding {
 
 class running_node final : public shard_node, network_host, host_port {
  public:
   running_node(node_environment environment, sharded_options options)
       : env_(std::move(environment)),
-        options_(adapters::detail::fitted_to_memory(std::move(options))),
+        options_(runtime::fitted_to_memory(std::move(options))),
         network_(env_.node, env_.clock, env_.storage, options_, env_.machine, *this, env_.tls),
         host_(env_.node, env_.storage, options_, *this, env_.background),
         resolver_(host_, network_.calls(), options_.abandon_after,
@@ -62,18 +62,18 @@ class running_node final : public shard_node, network_host, host_port {
   hosted_groups& groups() override { return host_; }
   maybe_error const& failure() const override { return failure_; }
   std::string metrics() const override {
-    metrics_writer out;
+    detail::metrics_writer out;
     if (network_.map() != nullptr) node_health{network_, host_}.add_metrics(out);
-    write_cluster_id(out, network_.cluster_id());
+    detail::write_cluster_id(out, network_.cluster_id());
     host_.add_metrics(out);
     out.add("backups", "Backups for which this node keeps a frozen state.", images_.size());
     load_metrics load = host_.load();
     network_.add_call_metrics(load);
-    write_load(out, load);
+    detail::write_load(out, load);
     return out.take();
   }
-  status_report status() const override {
-    status_report all;
+  detail::status_report status() const override {
+    detail::status_report all;
     if (network_.map() != nullptr) node_health{network_, host_}.add_tables(all);
     for (group_id const group : host_.groups()) {
       if (group == metadata_group || !host_.leads(group)) continue;
@@ -187,8 +187,7 @@ class running_node final : public shard_node, network_host, host_port {
     group_sessions const own{{env_.make_state(group, network_.map()->shards()), {}},
                              own_max_sessions_,
                              kept_response_bytes(options_, group)};
-    for (std::string const& each :
-         adapters::detail::initial_state_check{own}.differences(current)) {
+    for (std::string const& each : runtime::initial_state_check{own}.differences(current)) {
       // Only the hashes, in parentheses, differ between shards that have the same difference.
       if (warned_.insert(each.substr(0, each.find('('))).second) report("warning: " + each);
     }
@@ -196,14 +195,14 @@ class running_node final : public shard_node, network_host, host_port {
   bool owns_its_id() const override { return !network_.must_claim_id(); }
   version_goal const& wanted_version() const override { return network_.machines().goal(); }
   bool is_up(node_id peer) const override { return network_.is_up(peer); }
-  bool send(node_id to, lane which, byte_view batch) override {
+  bool send(node_id to, runtime::lane which, byte_view batch) override {
     return network_.send(to, which, batch);
   }
-  adapters::detail::link_lanes const* link_to(node_id peer) const override {
+  runtime::link_lanes const* link_to(node_id peer) const override {
     return network_.lanes_to(peer);
   }
   void on_answer(ticket id, answer const& what) override { network_.on_answer(id, what); }
-  void publish(adapters::detail::space_report const& own) override {
+  void publish(runtime::space_report const& own) override {
     network_.publish({own.quota, own.headroom});
   }
   void on_elected(group_id group) override { network_.on_elected(group); }
@@ -229,7 +228,7 @@ class running_node final : public shard_node, network_host, host_port {
   operator_queries tools_{self(), network_, host_, env_.machine.versions};
   resolver resolver_;
   std::optional<control_plane> control_;  // once there is a map
-  adapters::detail::alarm_queue::alarm shutdown_{env_.node, [this] { shut_down(); }};
+  runtime::alarm_queue::alarm shutdown_{env_.node, [this] { shut_down(); }};
 };
 
 template <class Node>
@@ -238,6 +237,6 @@ std::unique_ptr<shard_node> make_shard_node(node_environment environment,
   return std::make_unique<Node>(std::move(environment), options);
 }
 
-}  // namespace synod::inline SYNOD_ABI::detail::sharding
+}  // namespace synod::inline SYNOD_ABI::runtime::sharding
 
 #include "synod/base/detail/restore_macros.inc"

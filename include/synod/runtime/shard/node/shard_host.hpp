@@ -33,11 +33,11 @@
 #include "synod/service/sharded_options.hpp"
 #include "synod/wire/byte_buffer.hpp"
 
-namespace synod::inline SYNOD_ABI::detail::sharding {
+namespace synod::inline SYNOD_ABI::runtime::sharding {
 
-class shard_host final : public hosted_groups, group_owner, adapters::detail::host_environment {
-  using alarm_queue = adapters::detail::alarm_queue;
-  using space_report = adapters::detail::space_report;
+class shard_host final : public hosted_groups, group_owner, runtime::host_environment {
+  using alarm_queue = runtime::alarm_queue;
+  using space_report = runtime::space_report;
 
  public:
   /// The references outlive the host.
@@ -212,7 +212,7 @@ class shard_host final : public hosted_groups, group_owner, adapters::detail::ho
 
   limit_metrics limits() const { return host_.space.metrics(); }
   load_metrics load() const noexcept { return host_.load(); }
-  void add_metrics(metrics_writer& out) const {
+  void add_metrics(detail::metrics_writer& out) const {
     std::vector<shard_replica const*> all;
     for (auto const& group : slots_) {
       if (group) all.push_back(group.get());
@@ -229,12 +229,12 @@ class shard_host final : public hosted_groups, group_owner, adapters::detail::ho
             overflows_);
     out.add("follower_reads_total",
             "Queries that this node accepted for shards that it does not lead.", follower_reads_);
-    write_space(out, limits());
+    detail::write_space(out, limits());
     write_replicas(out, all, host_.check);
   }
 
  private:
-  static constexpr instant never = adapters::detail::group_timers::never;
+  static constexpr instant never = runtime::group_timers::never;
 
   static std::size_t index_of(group_id id) noexcept { return decltype(host_.groups)::index_of(id); }
   shard_replica* find(group_id id) const noexcept { return host_.groups.find(id); }
@@ -316,19 +316,19 @@ class shard_host final : public hosted_groups, group_owner, adapters::detail::ho
   }
   void on_progress(group_id id) override { touch(at(id)); }
   instant now() const override { return node_.now(); }
-  std::unique_ptr<adapters::detail::state_hasher<group_machine>> make_hasher() override {
+  std::unique_ptr<runtime::state_hasher<group_machine>> make_hasher() override {
     return workers_.hasher ? workers_.hasher()
-                           : std::make_unique<adapters::detail::state_hasher<group_machine>>();
+                           : std::make_unique<runtime::state_hasher<group_machine>>();
   }
-  std::unique_ptr<adapters::detail::snapshot_worker> make_worker(
-      group_id id, adapters::detail::snapshot_target<group_sessions>& target) override {
+  std::unique_ptr<runtime::snapshot_worker> make_worker(
+      group_id id, runtime::snapshot_target<group_sessions>& target) override {
     return workers_.snapshots ? workers_.snapshots(target, initial_machine(id)) : nullptr;
   }
   std::string prefix_of(group_id id) const override { return group_label(id) + ": "; }
-  adapters::detail::verdict_store verdicts_of(group_id id) override {
+  runtime::verdict_store verdicts_of(group_id id) override {
     return verdicts_in(storage_, divergence_record(id));
   }
-  void on_diverged(group_id id, adapters::detail::divergence_guard const& guard) override {
+  void on_diverged(group_id id, runtime::divergence_guard const& guard) override {
     fail(failure_kind::data, prefix_of(id) + guard.explanation());
   }
   std::optional<std::uint64_t> available_bytes() override { return storage_.available_bytes(); }
@@ -337,9 +337,7 @@ class shard_host final : public hosted_groups, group_owner, adapters::detail::ho
     if (message.body.type != raft::message_type::snapshot || transfers_.admit(message))
       enqueue(message);
   }
-  adapters::detail::link_lanes const* link_to(node_id peer) const override {
-    return port_.link_to(peer);
-  }
+  runtime::link_lanes const* link_to(node_id peer) const override { return port_.link_to(peer); }
   void enqueue(group_message const& message) { ++(outbox_.add(message) ? messages_ : overflows_); }
 
   void turn() {
@@ -354,7 +352,7 @@ class shard_host final : public hosted_groups, group_owner, adapters::detail::ho
     is_turn_due_ = false;
     storage_.set_spare_bytes(host_.space.slack());
     start_transfers();
-    outbox_.flush([this](node_id to, lane which, byte_view batch) {
+    outbox_.flush([this](node_id to, runtime::lane which, byte_view batch) {
       ++(port_.send(to, which, batch) ? batches_ : overflows_);
     });
     storage_.flush(now);
@@ -417,7 +415,7 @@ class shard_host final : public hosted_groups, group_owner, adapters::detail::ho
 
   void start_transfers() {
     while (std::optional<group_message> chunk = transfers_.start_next()) {
-      auto const bytes = at(chunk->group).log().read_snapshot(chunk_in(chunk->body));
+      auto const bytes = at(chunk->group).log().read_snapshot(raft::chunk_in(chunk->body));
       if (!bytes) {  // replaced by a newer snapshot, which Raft will send
         transfers_.retain(chunk->group, [&](node_id to) { return to != chunk->to; });
         continue;
@@ -450,8 +448,8 @@ class shard_host final : public hosted_groups, group_owner, adapters::detail::ho
     if (due != never) turn_.set(due);
   }
 
-  void report(adapters::report_level level, std::string_view line) override {
-    port_.report((level == adapters::report_level::warning ? "warning: " : "") + std::string{line});
+  void report(runtime::report_level level, std::string_view line) override {
+    port_.report((level == runtime::report_level::warning ? "warning: " : "") + std::string{line});
   }
   void note(std::string_view what, group_id id) {
     events_.add(what, id);
@@ -471,8 +469,8 @@ class shard_host final : public hosted_groups, group_owner, adapters::detail::ho
   host_port& port_;
   shard_workers workers_;
   proposal_adapter adapter_{max_proposal_bytes - outstanding_calls::proposal_overhead};
-  adapters::detail::rejection_ledger rejections_{verdicts_in(storage_, rejected_note),
-                                                 verdicts_in(storage_, rejecting_note)};
+  runtime::rejection_ledger rejections_{verdicts_in(storage_, detail::rejected_note),
+                                        verdicts_in(storage_, detail::rejecting_note)};
   bool is_stopped_ = false;
   bool is_turn_due_ = false;
   std::uint64_t era_floor_ = 0;      // the highest of any replica
@@ -480,7 +478,7 @@ class shard_host final : public hosted_groups, group_owner, adapters::detail::ho
   std::vector<std::unique_ptr<shard_replica>> slots_;
   std::vector<group_id> progressed_;
   std::vector<group_id> changed_;
-  adapters::detail::group_host<shard_replica> host_;
+  runtime::group_host<shard_replica> host_;
   snapshot_transfers transfers_;
   group_outbox outbox_;
   event_digest events_;
@@ -493,6 +491,6 @@ class shard_host final : public hosted_groups, group_owner, adapters::detail::ho
       node_, [this] { events_.flush([this](std::string const& line) { port_.report(line); }); }};
 };
 
-}  // namespace synod::inline SYNOD_ABI::detail::sharding
+}  // namespace synod::inline SYNOD_ABI::runtime::sharding
 
 #include "synod/base/detail/restore_macros.inc"

@@ -20,15 +20,15 @@
 #include "synod/service/detail/status_report.hpp"
 #include "synod/service/sharded_options.hpp"
 
-namespace synod::inline SYNOD_ABI::detail::sharding {
+namespace synod::inline SYNOD_ABI::runtime::sharding {
 
 class node_network;
 class running_node;
 
 /// The references outlive the node.
 struct node_environment {
-  adapters::detail::alarm_queue& node;
-  scheduler& clock;
+  runtime::alarm_queue& node;
+  detail::scheduler& clock;
   group_storage& storage;
   local_program machine;
   state_factory make_state;
@@ -57,7 +57,7 @@ class shard_node {
   /// Those of the groups, as Prometheus text.
   virtual std::string metrics() const = 0;
   /// The nodes and shards, and the state machines of the shards that this node leads.
-  virtual status_report status() const = 0;
+  virtual detail::status_report status() const = 0;
   /// Why `/readyz` fails; empty if it succeeds.
   virtual std::string unready() const = 0;
 };
@@ -66,6 +66,6 @@ class shard_node {
 template <class Node = running_node>
 std::unique_ptr<shard_node> make_shard_node(node_environment, sharded_options const&);
 
-}  // namespace synod::inline SYNOD_ABI::detail::sharding
+}  // namespace synod::inline SYNOD_ABI::runtime::sharding
 
 #include "synod/base/detail/restore_macros.inc"

@@ -30,7 +30,7 @@
 #include "synod/runtime/shard/node/version_proposer.hpp"
 #include "synod/runtime/wire/peer_frames.hpp"
 
-namespace synod::inline SYNOD_ABI::detail::sharding {
+namespace synod::inline SYNOD_ABI::runtime::sharding {
 
 /// None of these may call the group.
 class group_owner {
@@ -38,21 +38,21 @@ class group_owner {
   /// True for the node itself.
   virtual bool is_up(node_id node) const = 0;
   virtual void send(group_message const&) = 0;
-  virtual adapters::detail::link_lanes const* link_to(node_id node) const = 0;
+  virtual runtime::link_lanes const* link_to(node_id node) const = 0;
   virtual void on_answer(ticket, answer const&) noexcept = 0;
   /// A background worker has changed the replica.
   virtual void on_progress(group_id) = 0;
   virtual instant now() const = 0;
-  virtual std::unique_ptr<adapters::detail::state_hasher<group_machine>> make_hasher() = 0;
-  virtual std::unique_ptr<adapters::detail::snapshot_worker> make_worker(
-      group_id, adapters::detail::snapshot_target<group_sessions>&) = 0;
+  virtual std::unique_ptr<runtime::state_hasher<group_machine>> make_hasher() = 0;
+  virtual std::unique_ptr<runtime::snapshot_worker> make_worker(
+      group_id, runtime::snapshot_target<group_sessions>&) = 0;
 
  protected:
   ~group_owner() = default;
 };
 
 class shard_replica final
-    : public adapters::detail::hosted_group<shard_replica, group_core, group_sessions> {
+    : public runtime::hosted_group<shard_replica, group_core, group_sessions> {
  public:
   shard_replica(group_id group, group_log& stored, group_owner& owner) noexcept
       : hosted_group(group, stored), owner_(owner) {}
@@ -139,7 +139,7 @@ class shard_replica final
       replica_->disconnected(message.from, now);
     replica_->receive(message.from, body, message.attached, now);
     catch_up_.received(*replica_, body, SYNOD_MUTANT(sleep_hides_lag, now, clock_.read(now)));
-    if (!is_reply(body.type) && (leads() || raft_state().leader == message.from)) {
+    if (!raft::is_reply(body.type) && (leads() || raft_state().leader == message.from)) {
       is_quiesced_ = message.signal == sleep_signal::sleep && body.term == raft_state().term &&
                      body.position.index == raft_state().commit;
     }
@@ -216,7 +216,7 @@ class shard_replica final
   bool transmit(node_id to, raft::message const& body, payload attached) noexcept {
     if (!is_up(to)) return false;
     bool const is_heartbeat = body.type == raft::message_type::append && body.count == 0;
-    if (!is_reply(body.type) && !is_announcing_sleep_) is_quiesced_ = false;
+    if (!raft::is_reply(body.type) && !is_announcing_sleep_) is_quiesced_ = false;
     auto const signal =
         is_announcing_sleep_ && is_heartbeat ? sleep_signal::sleep : sleep_signal::none;
     owner_.send({id(), self(), to, signal, body, attached});
@@ -224,9 +224,9 @@ class shard_replica final
   }
   bool transmit(node_id to, forwarded_request const& what, byte_view bytes) noexcept {
     if (!is_up(to)) return false;
-    std::vector<std::byte> all(open_size(what));
-    byte_writer out{all.data()};
-    put_open(out, what);
+    std::vector<std::byte> all(detail::open_size(what));
+    detail::byte_writer out{all.data()};
+    detail::put_open(out, what);
     all.insert(all.end(), bytes.begin(), bytes.end());
     owner_.send({id(), self(), to, sleep_signal::forwarded, {}, {all, 0}});
     return true;
@@ -236,7 +236,7 @@ class shard_replica final
   instant now() const { return owner_.now(); }
   void on_progress() { owner_.on_progress(id()); }
   auto make_hasher() { return owner_.make_hasher(); }
-  auto make_worker(adapters::detail::snapshot_target<group_sessions>& target) {
+  auto make_worker(runtime::snapshot_target<group_sessions>& target) {
     return owner_.make_worker(id(), target);
   }
   bool knows_state_check() const noexcept { return replica_->machine().has_protocol(); }
@@ -264,7 +264,7 @@ class shard_replica final
     if (reply.body.yes || !leads() || reply.body.term != raft_state().term) return false;
     std::size_t const place = members().place_of(reply.from);
     return place < raft_state().member_count() &&
-           rejects_acknowledged(reply.body, raft_state().peers[place]);
+           detail::rejects_acknowledged(reply.body, raft_state().peers[place]);
   }
   void receive_forwarded(group_message const& message, instant now) {
     auto const in = adapters::read_forwarded(message.attached.bytes);
@@ -338,6 +338,6 @@ class shard_replica final
   bool is_announcing_sleep_ = false;
 };
 
-}  // namespace synod::inline SYNOD_ABI::detail::sharding
+}  // namespace synod::inline SYNOD_ABI::runtime::sharding
 
 #include "synod/base/detail/restore_macros.inc"

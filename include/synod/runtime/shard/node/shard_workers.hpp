@@ -13,7 +13,7 @@
 #include "synod/runtime/shard/base/frozen_states.hpp"
 #include "synod/runtime/shard/machine/group_machine.hpp"
 
-namespace synod::inline SYNOD_ABI::detail::sharding {
+namespace synod::inline SYNOD_ABI::runtime::sharding {
 
 inline bool is_cheap_to_copy(group_machine const& machine) noexcept {
   return machine.state().can_freeze();
@@ -25,17 +25,17 @@ inline bool is_cheap_to_copy(group_sessions const& machine) noexcept {
 /// What is empty runs in the node's thread.
 struct shard_workers {
   background_workers backups{};
-  std::function<std::unique_ptr<adapters::detail::state_hasher<group_machine>>()> hasher{};
+  std::function<std::unique_ptr<runtime::state_hasher<group_machine>>()> hasher{};
   /// The second argument has the limits of the replica's machine.
-  std::function<std::unique_ptr<adapters::detail::snapshot_worker>(
-      adapters::detail::snapshot_target<group_sessions>&, group_sessions)>
+  std::function<std::unique_ptr<runtime::snapshot_worker>(runtime::snapshot_target<group_sessions>&,
+                                                          group_sessions)>
       snapshots{};
 };
 
-}  // namespace synod::inline SYNOD_ABI::detail::sharding
+}  // namespace synod::inline SYNOD_ABI::runtime::sharding
 
 template <>
-inline constexpr bool
-    synod::adapters::detail::has_canonical_bytes<synod::detail::sharding::group_machine> = true;
+inline constexpr bool synod::runtime::has_canonical_bytes<synod::runtime::sharding::group_machine> =
+    true;
 
 #include "synod/base/detail/restore_macros.inc"

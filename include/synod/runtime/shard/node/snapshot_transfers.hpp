@@ -14,7 +14,7 @@
 #include "synod/base/abi.hpp"
 #include "synod/runtime/shard/node/group_messages.hpp"
 
-namespace synod::inline SYNOD_ABI::detail::sharding {
+namespace synod::inline SYNOD_ABI::runtime::sharding {
 
 /// A transfer that has to repeat a chunk gives up its slot, and receiving nodes share the slots
 /// evenly, so a stuck receiver does not block the others.
@@ -86,6 +86,6 @@ class snapshot_transfers {
   node_id last_receiver_;
 };
 
-}  // namespace synod::inline SYNOD_ABI::detail::sharding
+}  // namespace synod::inline SYNOD_ABI::runtime::sharding
 
 #include "synod/base/detail/restore_macros.inc"

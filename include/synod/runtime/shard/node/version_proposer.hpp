@@ -13,7 +13,7 @@
 #include "synod/runtime/shard/machine/group_machine.hpp"
 #include "synod/runtime/shard/machine/shard_versions.hpp"
 
-namespace synod::inline SYNOD_ABI::detail::sharding {
+namespace synod::inline SYNOD_ABI::runtime::sharding {
 
 class version_proposer {
  public:
@@ -76,6 +76,6 @@ class version_proposer {
   instant repeat_at_;  // a proposal may be dropped
 };
 
-}  // namespace synod::inline SYNOD_ABI::detail::sharding
+}  // namespace synod::inline SYNOD_ABI::runtime::sharding
 
 #include "synod/base/detail/restore_macros.inc"

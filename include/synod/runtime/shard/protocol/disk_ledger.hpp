@@ -17,7 +17,7 @@
 #include "synod/base/random.hpp"
 #include "synod/runtime/node/admission.hpp"
 
-namespace synod::inline SYNOD_ABI::detail::sharding {
+namespace synod::inline SYNOD_ABI::runtime::sharding {
 
 /// One start of a node.
 struct boot_record {
@@ -71,8 +71,8 @@ struct disk_ledger {
   }
 
   /// The owner's side of a handshake with `other`. Requires `is_valid_for(owner)`.
-  adapters::detail::node_evidence evidence(node_id owner, node_id other) const {
-    adapters::detail::node_evidence all{owner, disks.at(owner).disk, {}};
+  runtime::node_evidence evidence(node_id owner, node_id other) const {
+    runtime::node_evidence all{owner, disks.at(owner).disk, {}};
     for (boot_record const& each : boots)
       all.boots.push_back({each.boot, each.process, {0, each.first_mark}});
     all.position = {UINT64_MAX, 0};  // within one boot, a mark is announced once it is durable
@@ -105,6 +105,6 @@ struct disk_ledger {
   }
 };
 
-}  // namespace synod::inline SYNOD_ABI::detail::sharding
+}  // namespace synod::inline SYNOD_ABI::runtime::sharding
 
 #include "synod/base/detail/restore_macros.inc"

@@ -46,7 +46,7 @@
 #include "synod/service/transaction_types.hpp"
 #include "synod/wire/peer_hello.hpp"
 
-namespace synod::inline SYNOD_ABI::detail::sharding {
+namespace synod::inline SYNOD_ABI::runtime::sharding {
 
 inline constexpr std::uint32_t mesh_version = 1;
 /// In `peer_identity::agrees_by`, so that a single group rejects us, and in our own refusals.
@@ -101,7 +101,7 @@ struct mesh_hello {
   adapters::peer_hello peer;
   shard_hello shard;
   std::optional<history_hello> history;  ///< between nodes, like `recovery` and `bootstrap`
-  adapters::client_calls calls;          ///< from a client
+  runtime::client_calls calls;           ///< from a client
   recovery_hello recovery{};
   bootstrap_hello bootstrap{};
 
@@ -240,7 +240,7 @@ inline answer answer_in(call_record const& response) {
   return what;
 }
 
-using adapters::detail::ends_request;
+using runtime::ends_request;
 
 inline constexpr error unexpected_frame{errc::bad_input, "frame: not expected here", 0};
 
@@ -257,15 +257,15 @@ inline std::vector<std::byte> hello_bytes(mesh_hello const& hello) {
   if (hello.history)
     machine::detail::append(bytes, *hello.history, hello.recovery, hello.bootstrap);
   if (hello.calls.empty()) return bytes;
-  std::size_t const room = adapters::max_hello_bytes - adapters::peer_frame_bytes(bytes.size());
-  machine::detail::append(bytes, adapters::shortened(hello.calls, room));
+  std::size_t const room = runtime::max_hello_bytes - runtime::peer_frame_bytes(bytes.size());
+  machine::detail::append(bytes, runtime::shortened(hello.calls, room));
   return bytes;
 }
 
 /// Of a protocol that `check_hello` rejects, it reads only the `peer_hello`.
 inline result<mesh_hello> read_mesh_hello(byte_view body) {
   mesh_hello hello;
-  byte_reader reader{body};
+  detail::byte_reader reader{body};
   if (!reader.get(hello.peer)) return reader.error();
   if (!hello.is_sharded() || !adapters::is_understood(hello.peer)) return hello;
   if (!reader.get(hello.shard)) return reader.error();
@@ -281,7 +281,7 @@ inline result<mesh_hello> read_mesh_hello(byte_view body) {
 /// Stops at the first record that is malformed, or for which `accept` returns false.
 template <class Accept>
 std::optional<error> read_calls(byte_view body, Accept accept) {
-  for (byte_reader reader{body}; reader.at() != body.size();) {
+  for (detail::byte_reader reader{body}; reader.at() != body.size();) {
     std::size_t const start = reader.at();
     call_record record;
     if (!reader.get(record)) return reader.error();
@@ -313,7 +313,8 @@ inline std::string refusal_text(adapters::peer_refusal const& sent) {
 inline std::optional<adapters::peer_refusal> check_hello(mesh_hello const& theirs,
                                                          mesh_hello const& ours) {
   using adapters::hello_refusal;
-  if (!theirs.is_sharded()) return mesh_refusal("a single group", hello_refusal::another_agreement);
+  if (!theirs.is_sharded())
+    return mesh_refusal("a single group", adapters::hello_refusal::another_agreement);
   if (!adapters::is_understood(theirs.peer))
     return mesh_refusal(adapters::to_text(adapters::another_protocol(theirs.peer)));
   if (theirs.shard.oldest > mesh_version || theirs.shard.version < ours.shard.oldest) {
@@ -328,9 +329,9 @@ inline std::optional<adapters::peer_refusal> check_hello(mesh_hello const& their
   if (theirs.shard.settings.machine == ours.shard.settings.machine) return std::nullopt;
   if (theirs.history && ours.history) return std::nullopt;  // their `machine_notice`s decide
   return mesh_refusal("another machine: its type or version differs",
-                      hello_refusal::another_machine);
+                      adapters::hello_refusal::another_machine);
 }
 
-}  // namespace synod::inline SYNOD_ABI::detail::sharding
+}  // namespace synod::inline SYNOD_ABI::runtime::sharding
 
 #include "synod/base/detail/restore_macros.inc"

@@ -24,7 +24,7 @@
 #include "synod/runtime/wire/peer_link.hpp"
 #include "synod/runtime/wire/single_line.hpp"
 
-namespace synod::inline SYNOD_ABI::detail::sharding {
+namespace synod::inline SYNOD_ABI::runtime::sharding {
 
 /// A link that is silent for `silence` closes.
 inline adapters::peer_options mesh_link_options(duration silence, adapters::encryption* tls,
@@ -47,11 +47,11 @@ inline std::string node_text(node_id node) { return "node " + std::to_string(nod
 
 class event_log {
  public:
-  event_log(adapters::detail::alarm_queue& node, std::function<void(std::string_view)> events)
+  event_log(runtime::alarm_queue& node, std::function<void(std::string_view)> events)
       : node_(node), events_(std::move(events)) {}
 
   void report(std::string const& event) const {
-    if (events_) events_(adapters::detail::single_line(event));
+    if (events_) events_(runtime::single_line(event));
   }
   /// At most once a minute.
   void report_recurring(std::string const& event) {
@@ -62,31 +62,30 @@ class event_log {
   }
 
  private:
-  adapters::detail::alarm_queue& node_;
+  runtime::alarm_queue& node_;
   std::function<void(std::string_view)> events_;
-  adapters::report_once recent_;
+  runtime::report_once recent_;
 };
 
 /// Loses no call or notice while it is open. If the other side stops reading, the link fails.
 /// It is the `attachment` of its `peer_link`.
 class mesh_link {
  public:
-  using frame_kind = adapters::frame_kind;
-  using lane = adapters::detail::lane;
-  using link_stage = adapters::detail::link_stage;
+  using frame_kind = runtime::frame_kind;
+  using lane = runtime::lane;
+  using link_stage = runtime::link_stage;
 
-  mesh_link(adapters::detail::alarm_queue& node, adapters::detail::peer_link& link,
-            adapters::detail::peer_links& links)
+  mesh_link(runtime::alarm_queue& node, runtime::peer_link& link, runtime::peer_links& links)
       : node_(node), link_(&link), links_(links), flush_(node, [this] { flush(); }) {}
 
   mesh_hello hello;  ///< of the other side
 
   /// Null for null.
-  static mesh_link* of(adapters::detail::peer_link const* link) noexcept {
+  static mesh_link* of(runtime::peer_link const* link) noexcept {
     return link != nullptr ? static_cast<mesh_link*>(link->attachment.get()) : nullptr;
   }
 
-  adapters::detail::peer_link& raw() const noexcept { return *link_; }
+  runtime::peer_link& raw() const noexcept { return *link_; }
   bool is_open() const noexcept { return link_->stage == link_stage::open; }
 
   void send_hello(mesh_hello const& ours) { link_->send(2, frame_kind::hello, hello_bytes(ours)); }
@@ -119,12 +118,12 @@ class mesh_link {
   /// The link ends once the other side has read the reason.
   void reject(adapters::peer_refusal const& why) {
     send_batches();
-    adapters::detail::peer_links::reject(*link_, why);
+    runtime::peer_links::reject(*link_, why);
   }
 
   /// Sends the batched calls first.
-  static void stop_all(adapters::detail::peer_links& links) {
-    links.for_each([](node_id, adapters::detail::peer_link& link) { of(&link)->send_batches(); });
+  static void stop_all(runtime::peer_links& links) {
+    links.for_each([](node_id, runtime::peer_link& link) { of(&link)->send_batches(); });
     links.stop();
   }
 
@@ -152,15 +151,15 @@ class mesh_link {
     if (!batches_.empty()) flush_.set(node_.now() + milliseconds(2));
   }
 
-  adapters::detail::alarm_queue& node_;
-  adapters::detail::peer_link* link_;
-  adapters::detail::peer_links& links_;
+  runtime::alarm_queue& node_;
+  runtime::peer_link* link_;
+  runtime::peer_links& links_;
   std::list<std::vector<std::byte>> batches_;
   std::size_t queued_bytes_ = 0;
   bool has_overflowed_ = false;
-  adapters::detail::alarm_queue::alarm flush_;
+  runtime::alarm_queue::alarm flush_;
 };
 
-}  // namespace synod::inline SYNOD_ABI::detail::sharding
+}  // namespace synod::inline SYNOD_ABI::runtime::sharding
 
 #include "synod/base/detail/restore_macros.inc"

@@ -12,7 +12,7 @@
 #include "synod/runtime/shard/base/ids.hpp"
 #include "synod/service/service_options.hpp"
 
-namespace synod::inline SYNOD_ABI::detail::sharding {
+namespace synod::inline SYNOD_ABI::runtime::sharding {
 
 struct shard_map;
 struct space_notice;
@@ -59,4 +59,4 @@ class network_host {
   ~network_host() = default;
 };
 
-}  // namespace synod::inline SYNOD_ABI::detail::sharding
+}  // namespace synod::inline SYNOD_ABI::runtime::sharding

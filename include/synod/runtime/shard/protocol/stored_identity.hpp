@@ -11,7 +11,7 @@
 #include "synod/runtime/shard/protocol/disk_ledger.hpp"
 #include "synod/runtime/shard/protocol/mesh_frames.hpp"
 
-namespace synod::inline SYNOD_ABI::detail::sharding {
+namespace synod::inline SYNOD_ABI::runtime::sharding {
 
 struct stored_identity {
   std::uint32_t format = 1;  ///< 2 has the same layout, and is only read
@@ -24,6 +24,6 @@ struct stored_identity {
   }
 };
 
-}  // namespace synod::inline SYNOD_ABI::detail::sharding
+}  // namespace synod::inline SYNOD_ABI::runtime::sharding
 
 #include "synod/base/detail/restore_macros.inc"

@@ -15,7 +15,7 @@
 #include "synod/runtime/shard/recovery/plan_recovery.hpp"
 #include "synod/service/era_options.hpp"
 
-namespace synod::inline SYNOD_ABI::detail::sharding {
+namespace synod::inline SYNOD_ABI::runtime::sharding {
 
 /// Repeating an operation is safe, also after an interruption. After any error but a failure of
 /// the disk, the directory is unchanged.
@@ -89,6 +89,6 @@ class recovery_directory {
   node_report report_;
 };
 
-}  // namespace synod::inline SYNOD_ABI::detail::sharding
+}  // namespace synod::inline SYNOD_ABI::runtime::sharding
 
 #include "synod/base/detail/restore_macros.inc"

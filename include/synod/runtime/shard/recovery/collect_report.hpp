@@ -23,7 +23,7 @@
 #include "synod/runtime/shard/recovery/recovery_state.hpp"
 #include "synod/runtime/shard/transactions/key_names.hpp"
 
-namespace synod::inline SYNOD_ABI::detail::sharding {
+namespace synod::inline SYNOD_ABI::runtime::sharding {
 
 /// Reads requests, not their results: the log of a stopped node is not applied.
 class transaction_tracer {
@@ -106,8 +106,7 @@ inline replica_report describe_replica(group_storage& storage, group_id group,
                                        std::size_t transaction_bytes) {
   replica_report report{storage.replica_of(group)};
   group_log const& log = storage.open(group, report.id);
-  auto const verdict =
-      adapters::detail::parse_divergence(record_text(storage, divergence_record(group)));
+  auto const verdict = runtime::parse_divergence(record_text(storage, divergence_record(group)));
   report.has_diverged = !verdict || verdict->is_minority;
   report.term = raft::term_and_vote::of(log.hard()).term.value;
   auto const run = log.run_at(log.last());
@@ -119,8 +118,8 @@ inline replica_report describe_replica(group_storage& storage, group_id group,
   }
   if (group == metadata_group || transaction_bytes == 0) return report;
   transaction_tracer tracer{group};
-  for_each_logged_command(log, log.base().index, log.last(),
-                          [&](byte_view entry) { tracer.add_entry(entry); });
+  detail::for_each_logged_command(log, log.base().index, log.last(),
+                                  [&](byte_view entry) { tracer.add_entry(entry); });
   report.has_all_transactions = log.base().index == log_index{};
   tracer.move_to(report, transaction_bytes);
   return report;
@@ -169,6 +168,6 @@ inline result<node_report> collect_report(group_storage& storage, std::string cl
   return report;
 }
 
-}  // namespace synod::inline SYNOD_ABI::detail::sharding
+}  // namespace synod::inline SYNOD_ABI::runtime::sharding
 
 #include "synod/base/detail/restore_macros.inc"

@@ -16,7 +16,7 @@
 #include "synod/runtime/shard/recovery/recovery_state.hpp"
 #include "synod/service/detail/forced_entries.hpp"
 
-namespace synod::inline SYNOD_ABI::detail::sharding {
+namespace synod::inline SYNOD_ABI::runtime::sharding {
 
 /// The plan has taken into account what these disks have lost.
 inline void forgive_suspects(recovery_plan const& plan, disk_ledger& ledger, node_id self) {
@@ -45,7 +45,7 @@ inline void repair_replica(group_storage& storage, recovery_plan const& plan, sh
   auto const held = log.recover();
   if (!held) return;  // the caller's sync reports it
   ballot const term{plan.term};
-  forced_entries entries{
+  detail::forced_entries entries{
       log, *held, {term, raft::term_and_vote{term, std::nullopt}.to_hard_state()}};
   for (entry_run const& run : held->runs) {
     if (run.first.ballot == term) entries.skip(run.last.value - run.first.index.value + 1);
@@ -91,6 +91,6 @@ inline void execute_plan(group_storage& storage, recovery_state& state, stored_i
   state.set_pending({});
 }
 
-}  // namespace synod::inline SYNOD_ABI::detail::sharding
+}  // namespace synod::inline SYNOD_ABI::runtime::sharding
 
 #include "synod/base/detail/restore_macros.inc"

@@ -23,7 +23,7 @@
 #include "synod/runtime/shard/recovery/survivor_census.hpp"
 #include "synod/runtime/shard/recovery/transaction_audit.hpp"
 
-namespace synod::inline SYNOD_ABI::detail::sharding {
+namespace synod::inline SYNOD_ABI::runtime::sharding {
 
 /// The era floor of a plan must exceed this.
 inline std::uint64_t highest_number(std::span<node_report const> reports) {
@@ -274,6 +274,6 @@ inline maybe_error plan_recovery(std::span<node_report const> reports, recovery_
   return service_error{"the reports contradict each other"};
 }
 
-}  // namespace synod::inline SYNOD_ABI::detail::sharding
+}  // namespace synod::inline SYNOD_ABI::runtime::sharding
 
 #include "synod/base/detail/restore_macros.inc"

@@ -13,7 +13,7 @@
 #include "synod/base/mutant.hpp"
 #include "synod/runtime/shard/recovery/recovery_state.hpp"
 
-namespace synod::inline SYNOD_ABI::detail::sharding {
+namespace synod::inline SYNOD_ABI::runtime::sharding {
 
 /// Exists while a recovery is pending.
 class recovery_agreement {
@@ -65,6 +65,6 @@ class recovery_agreement {
   bool is_executed_ = false;  // by a peer
 };
 
-}  // namespace synod::inline SYNOD_ABI::detail::sharding
+}  // namespace synod::inline SYNOD_ABI::runtime::sharding
 
 #include "synod/base/detail/restore_macros.inc"

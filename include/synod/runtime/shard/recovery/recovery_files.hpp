@@ -10,10 +10,10 @@
 #include "synod/runtime/shard/base/shard_map.hpp"
 #include "synod/runtime/shard/recovery/recovery_records.hpp"
 
-namespace synod::inline SYNOD_ABI::detail::sharding {
+namespace synod::inline SYNOD_ABI::runtime::sharding {
 
-using synod::detail::from_recovery_file;
-using synod::detail::to_recovery_file;
+using runtime::from_recovery_file;
+using runtime::to_recovery_file;
 
 inline bool is_valid(recovery_plan const& plan) {
   auto const map = decode_map(plan.map);
@@ -38,6 +38,6 @@ inline bool is_valid(node_report const& report) {
          });
 }
 
-}  // namespace synod::inline SYNOD_ABI::detail::sharding
+}  // namespace synod::inline SYNOD_ABI::runtime::sharding
 
 #include "synod/base/detail/restore_macros.inc"

@@ -18,7 +18,7 @@
 #include "synod/runtime/shard/base/transaction_messages.hpp"
 #include "synod/runtime/shard/protocol/stored_identity.hpp"
 
-namespace synod::inline SYNOD_ABI::detail::sharding {
+namespace synod::inline SYNOD_ABI::runtime::sharding {
 
 /// The result of all recoveries so far. Nodes that join later get a copy.
 struct recovery_history {
@@ -166,6 +166,6 @@ struct recovery_request {
   node_report report;
 };
 
-}  // namespace synod::inline SYNOD_ABI::detail::sharding
+}  // namespace synod::inline SYNOD_ABI::runtime::sharding
 
 #include "synod/base/detail/restore_macros.inc"

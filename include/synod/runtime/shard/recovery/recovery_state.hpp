@@ -19,7 +19,7 @@
 #include "synod/runtime/shard/protocol/mesh_link.hpp"
 #include "synod/runtime/shard/recovery/recovery_files.hpp"
 
-namespace synod::inline SYNOD_ABI::detail::sharding {
+namespace synod::inline SYNOD_ABI::runtime::sharding {
 
 struct pending_recovery {
   byte_string request{};  ///< an encoded `recovery_request` of 0.3.0, or empty
@@ -158,6 +158,6 @@ class recovery_state {
   std::uint64_t pending_id_ = 0;
 };
 
-}  // namespace synod::inline SYNOD_ABI::detail::sharding
+}  // namespace synod::inline SYNOD_ABI::runtime::sharding
 
 #include "synod/base/detail/restore_macros.inc"

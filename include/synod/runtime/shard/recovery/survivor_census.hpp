@@ -19,7 +19,7 @@
 #include "synod/runtime/shard/recovery/recovery_records.hpp"
 #include "synod/service/detail/service_error.hpp"
 
-namespace synod::inline SYNOD_ABI::detail::sharding {
+namespace synod::inline SYNOD_ABI::runtime::sharding {
 
 /// The reports are valid, and outlive this object.
 class survivor_census {
@@ -72,7 +72,7 @@ class survivor_census {
 
  private:
   /// As the node would present itself at its next start.
-  static adapters::detail::node_evidence evidence_of(node_report const& own, node_id other) {
+  static runtime::node_evidence evidence_of(node_report const& own, node_id other) {
     auto all = own.identity.ledger.evidence(own.node, other);
     all.boots.push_back({all.boots.back().boot + 1, 0, {0, own.mark}});
     return all;
@@ -180,6 +180,6 @@ class survivor_census {
   std::map<node_id, std::uint64_t> versions_;  // of the survivors' maps
 };
 
-}  // namespace synod::inline SYNOD_ABI::detail::sharding
+}  // namespace synod::inline SYNOD_ABI::runtime::sharding
 
 #include "synod/base/detail/restore_macros.inc"

@@ -19,7 +19,7 @@
 #include "synod/base/mutant.hpp"
 #include "synod/runtime/shard/recovery/recovery_records.hpp"
 
-namespace synod::inline SYNOD_ABI::detail::sharding {
+namespace synod::inline SYNOD_ABI::runtime::sharding {
 
 /// The reports outlive this object.
 class transaction_audit {
@@ -191,6 +191,6 @@ class transaction_audit {
   std::size_t listed_bytes_ = 0;
 };
 
-}  // namespace synod::inline SYNOD_ABI::detail::sharding
+}  // namespace synod::inline SYNOD_ABI::runtime::sharding
 
 #include "synod/base/detail/restore_macros.inc"

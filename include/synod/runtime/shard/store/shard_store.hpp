@@ -15,10 +15,10 @@
 #include "synod/runtime/shard/base/call_keys.hpp"
 #include "synod/runtime/shard/store/store_link.hpp"
 
-namespace synod::inline SYNOD_ABI::detail::sharding {
+namespace synod::inline SYNOD_ABI::runtime::sharding {
 
 /// Ranges cover this shard only. A single key of another shard is rejected as `wrong_shard`.
-class shard_store final : public mvcc::store_backend {
+class shard_store final : public detail::mvcc::store_backend {
  public:
   /// The shard's number, or one of its keys: a client may not know the number of shards yet.
   using selector = std::variant<group_id, std::string>;
@@ -26,43 +26,44 @@ class shard_store final : public mvcc::store_backend {
   shard_store(store_link const& link, selector which) : link_(link), which_(std::move(which)) {}
 
   store_link const& link() const { return link_; }
-  scheduler& clock() const override { return link_.calls().clock(); }
+  detail::scheduler& clock() const override { return link_.calls().clock(); }
   std::optional<duration> timeout() const override { return std::nullopt; }
   void send(store_calls::operation const& call, call_options const& options,
-            completion<mvcc::store_result> then) const override {
+            detail::completion<detail::mvcc::store_result> then) const override {
     auto const* const txn = std::get_if<store_calls::txn>(&call);
-    if (txn != nullptr && !mvcc::has_leaf<store_calls::put>(*txn) &&
-        !mvcc::has_leaf<store_calls::erase>(*txn))
+    if (txn != nullptr && !detail::mvcc::has_leaf<store_calls::put>(*txn) &&
+        !detail::mvcc::has_leaf<store_calls::erase>(*txn))
       return submit(store_calls::read_txn{*txn}, options, std::move(then));
     std::visit([&](auto const& one) { this->submit(one, options, std::move(then)); }, call);
   }
   void send(store_calls::next_page const& call, call_options const& options,
-            completion<mvcc::store_result> then) const override {
+            detail::completion<detail::mvcc::store_result> then) const override {
     submit(call, options, std::move(then));
   }
   void send(store_calls::compact const& call, call_options const& options,
-            completion<coordination::store_status> then) const override {
+            detail::completion<coordination::store_status> then) const override {
     submit(call, options, std::move(then));
   }
   void send(store_calls::status const& call, call_options const& options,
-            completion<coordination::store_status> then) const override {
+            detail::completion<coordination::store_status> then) const override {
     submit(call, options, std::move(then));
   }
   void send(store_calls::lease_keys const& call, call_options const& options,
-            completion<mvcc::key_page> then) const override {
+            detail::completion<detail::mvcc::key_page> then) const override {
     submit(call, options, std::move(then));
   }
   void send(store_calls::watch const& call, call_options const& options,
-            completion<store_calls::watch_page> then) const override {
+            detail::completion<store_calls::watch_page> then) const override {
     submit(call, options, std::move(then));
   }
 
  private:
   template <class Call, class Response>
-  void submit(Call const& call, call_options const& options, completion<Response> then) const {
+  void submit(Call const& call, call_options const& options,
+              detail::completion<Response> then) const {
     post_step(link_.runner(), options, std::move(then),
               [to = link_, which = which_, call](call_options const& rest,
-                                                 completion<Response> const& done) {
+                                                 detail::completion<Response> const& done) {
                 auto const* const key = std::get_if<std::string>(&which);
                 group_id const shard =
                     key != nullptr ? to.shard_for(*key) : std::get<group_id>(which);
@@ -79,6 +80,6 @@ class shard_store final : public mvcc::store_backend {
   selector which_;
 };
 
-}  // namespace synod::inline SYNOD_ABI::detail::sharding
+}  // namespace synod::inline SYNOD_ABI::runtime::sharding
 
 #include "synod/base/detail/restore_macros.inc"

@@ -18,7 +18,7 @@
 #include "synod/runtime/shard/machine/transaction_hooks.hpp"
 #include "synod/runtime/shard/store/store_locks.hpp"
 
-namespace synod::inline SYNOD_ABI::detail::sharding {
+namespace synod::inline SYNOD_ABI::runtime::sharding {
 
 /// One revision of each shard, which together form a state that the whole store had.
 using store_cut = std::vector<std::int64_t>;
@@ -47,7 +47,8 @@ class store_link {
   /// With `held`, the call is a query under those locks.
   template <class Call>
   void send(group_id shard, Call const& call, call_options const& options,
-            completion<response_to<Call>> then, std::optional<held_locks> const& held = {}) const {
+            detail::completion<response_to<Call>> then,
+            std::optional<held_locks> const& held = {}) const {
     participant request =
         part(shard, question_of<Call, coordination::store_machine> ? action::query : action::apply,
              call);
@@ -58,11 +59,11 @@ class store_link {
   /// One transaction with the same call for every shard.
   template <class T, class Call>
   void run_everywhere(action what, Call const& call, call_options const& options,
-                      completion<std::vector<T>> then) const {
+                      detail::completion<std::vector<T>> then) const {
     sharding::run_everywhere(runner_, part(0, what, call), options, decode_each(std::move(then)));
   }
   /// Writers wait only while the revisions are read.
-  void take_cut(call_options const& options, completion<store_cut> then) const {
+  void take_cut(call_options const& options, detail::completion<store_cut> then) const {
     run_everywhere<coordination::store_status>(action::query, store_calls::status{}, options,
                                                [done = std::move(then)](auto const& all) {
                                                  if (!all) return done(as_not_done(all.status()));
@@ -94,6 +95,6 @@ class store_link {
   encoders const* encoders_;
 };
 
-}  // namespace synod::inline SYNOD_ABI::detail::sharding
+}  // namespace synod::inline SYNOD_ABI::runtime::sharding
 
 #include "synod/base/detail/restore_macros.inc"

@@ -17,7 +17,7 @@
 #include "synod/coordination/detail/store_versions.hpp"
 #include "synod/runtime/shard/transactions/transaction_runner.hpp"
 
-namespace synod::inline SYNOD_ABI::detail::sharding {
+namespace synod::inline SYNOD_ABI::runtime::sharding {
 
 namespace store_calls = coordination::store_calls;
 
@@ -31,7 +31,7 @@ class store_locks {
     return needed.requests();
   }
 
-  void add(mvcc::key_range const& keys, bool is_exclusive) {
+  void add(detail::mvcc::key_range const& keys, bool is_exclusive) {
     if (keys.end.empty() && locks_.size() < max_keys) {
       locks_[lock_key(keys.key)] |= is_exclusive;
     } else if (SYNOD_MUTANT(sharded_ranges_lock_nothing, true, false)) {
@@ -48,11 +48,11 @@ class store_locks {
  private:
   static constexpr std::size_t max_keys = 64;
 
-  void add(store_calls::put const& request) { add({request.key}, true); }
-  void add(store_calls::erase const& request) { add(request.keys, true); }
-  void add(store_calls::range const& request) { add(request.keys, false); }
-  void add(store_calls::read_txn const& call) { add(call.request); }
-  void add(store_calls::txn const& request) {
+  void add(coordination::store_calls::put const& request) { add({request.key}, true); }
+  void add(coordination::store_calls::erase const& request) { add(request.keys, true); }
+  void add(coordination::store_calls::range const& request) { add(request.keys, false); }
+  void add(coordination::store_calls::read_txn const& call) { add(call.request); }
+  void add(coordination::store_calls::txn const& request) {
     for (auto const& each : request.compares) {
       if (SYNOD_MUTANT(sharded_compares_lock_nothing, true, false)) add(each.keys, false);
     }
@@ -61,21 +61,21 @@ class store_locks {
         std::visit([this](auto const& one) { this->add(one); }, each);
     }
   }
-  void add(store_calls::changed_since const& request) {
+  void add(coordination::store_calls::changed_since const& request) {
     for (auto const& key : request.keys) add({key}, false);
   }
-  void add(store_calls::watch const& request) {
-    if (request.mode != store_calls::watch_mode::wait) add(request.keys, false);
+  void add(coordination::store_calls::watch const& request) {
+    if (request.mode != coordination::store_calls::watch_mode::wait) add(request.keys, false);
   }
-  void add(store_calls::status const&) { add(coordination::prefix(""), false); }
-  void add(store_calls::lease_keys const&) { add(coordination::prefix(""), false); }
+  void add(coordination::store_calls::status const&) { add(coordination::prefix(""), false); }
+  void add(coordination::store_calls::lease_keys const&) { add(coordination::prefix(""), false); }
   // These concern only history, which no transaction changes.
-  void add(store_calls::next_page const&) {}
-  void add(store_calls::compact const&) {}
+  void add(coordination::store_calls::next_page const&) {}
+  void add(coordination::store_calls::compact const&) {}
 
   std::map<std::optional<std::uint64_t>, bool> locks_;
 };
 
-}  // namespace synod::inline SYNOD_ABI::detail::sharding
+}  // namespace synod::inline SYNOD_ABI::runtime::sharding
 
 #include "synod/base/detail/restore_macros.inc"

@@ -23,17 +23,17 @@
 #include "synod/runtime/shard/store/shard_store.hpp"
 #include "synod/runtime/shard/store/store_scan.hpp"
 
-namespace synod::inline SYNOD_ABI::detail::sharding {
+namespace synod::inline SYNOD_ABI::runtime::sharding {
 
 /// At every read, all that an attempt has read is one state of the whole store. So the function
 /// never sees half a transaction, and an attempt without writes needs no commit. There are three
 /// ways to read; conflicts lead to the later ones, of which the last cannot be starved.
-class store_transaction final : public mvcc::transaction_runner {
+class store_transaction final : public detail::mvcc::transaction_runner {
  public:
   store_transaction(std::shared_ptr<shard_store const> const& any_shard,
                     coordination::transact_options limits, call_options const& options,
                     body function)
-      : mvcc::transaction_runner(any_shard, limits, options, std::move(function)),
+      : detail::mvcc::transaction_runner(any_shard, limits, options, std::move(function)),
         link_(any_shard->link()) {}
   ~store_transaction() override {
     // The function threw. Otherwise locks remain only if the client is being destroyed.
@@ -41,8 +41,8 @@ class store_transaction final : public mvcc::transaction_runner {
   }
 
  private:
-  using key_range = mvcc::key_range;
-  using store_result = mvcc::store_result;
+  using key_range = detail::mvcc::key_range;
+  using store_result = detail::mvcc::store_result;
 
   enum class mode : std::uint8_t {
     latest,  // single keys; one that is newer than the earlier reads makes it check those again
@@ -56,7 +56,7 @@ class store_transaction final : public mvcc::transaction_runner {
   static constexpr std::size_t max_recheck_bytes = 65'536;
 
   struct attempt {
-    std::map<group_id, mvcc::read_set> seen{};
+    std::map<group_id, detail::mvcc::read_set> seen{};
     store_cut cut{};
     std::optional<held_locks> held{};
     bool holds_everything = false;
@@ -130,7 +130,7 @@ class store_transaction final : public mvcc::transaction_runner {
 
   void read_shards(key_range const& keys, std::int64_t limit, resume const& then) {
     auto const shards = shards_with(keys);
-    auto const start = [&](std::size_t i, completion<store_result> const& done) {
+    auto const start = [&](std::size_t i, detail::completion<store_result> const& done) {
       read_shard(shards.first + static_cast<group_id>(i), {keys, limit}, done);
     };
     gather<store_result>(shards.second, start, [this, keys, limit, shards, then](auto response) {
@@ -143,22 +143,22 @@ class store_transaction final : public mvcc::transaction_runner {
     });
   }
   void read_shard(group_id shard, store_calls::range const& request,
-                  completion<store_result> const& then) {
+                  detail::completion<store_result> const& then) {
     auto const first = on_page(shard, request, std::make_shared<store_result>(), then);
     if (SYNOD_MUTANT(sharded_store_ignores_cut, current_.cut.empty(), true))
       return link_.send(shard, request, deadline_.remaining(), first, current_.held);
     link_.send(shard, read_at(current_.cut[shard], request.keys, request.limit),
                deadline_.remaining(), first);
   }
-  completion<store_result> on_page(group_id shard, store_calls::range const& request,
-                                   std::shared_ptr<store_result> const& all,
-                                   completion<store_result> const& then) {
+  detail::completion<store_result> on_page(group_id shard, store_calls::range const& request,
+                                           std::shared_ptr<store_result> const& all,
+                                           detail::completion<store_result> const& then) {
     return [this, shard, request, all, then](reply<store_result> response) {
       if (!response) return then(response.status());
       if (all->revision == 0) all->revision = response->revision;
-      mvcc::append_page(*all, *std::move(response));
+      detail::mvcc::append_page(*all, *std::move(response));
       if (!all->rest) return then(std::move(*all));
-      link_.send(shard, mvcc::continuation(request, *all), deadline_.remaining(),
+      link_.send(shard, detail::mvcc::continuation(request, *all), deadline_.remaining(),
                  on_page(shard, request, all, then));
     };
   }
@@ -174,7 +174,7 @@ class store_transaction final : public mvcc::transaction_runner {
                resume const& then) {
     current_.rechecks += current_.seen.size();
     auto next = current_.seen.begin();
-    auto const start = [&](std::size_t, completion<bool> done) {
+    auto const start = [&](std::size_t, detail::completion<bool> done) {
       auto const& [shard, earlier] = *next++;
       store_calls::changed_since call{{}, earlier.revision};
       for (auto const& guard : earlier.guards) call.keys.push_back(guard.keys.key);
@@ -201,7 +201,7 @@ class store_transaction final : public mvcc::transaction_runner {
       std::ranges::move(each.items, std::back_inserter(merged.items));
       ++shard;
     }
-    std::ranges::sort(merged.items, {}, &mvcc::key_value::key);
+    std::ranges::sort(merged.items, {}, &detail::mvcc::key_value::key);
     if (limit <= 0 || std::ssize(merged.items) <= limit) return;
     merged.items.resize(static_cast<std::size_t>(limit));
     merged.more = true;
@@ -252,7 +252,7 @@ class store_transaction final : public mvcc::transaction_runner {
   }
   void finish(call_status status, resume const& then) override {
     release();
-    mvcc::transaction_runner::finish(status, then);
+    detail::mvcc::transaction_runner::finish(status, then);
   }
   void release() {
     if (!current_.held) return;
@@ -270,6 +270,6 @@ class store_transaction final : public mvcc::transaction_runner {
   int exceptions_ = std::uncaught_exceptions();
 };
 
-}  // namespace synod::inline SYNOD_ABI::detail::sharding
+}  // namespace synod::inline SYNOD_ABI::runtime::sharding
 
 #include "synod/base/detail/restore_macros.inc"

@@ -10,7 +10,7 @@
 
 #include "synod/base/abi.hpp"
 
-namespace synod::inline SYNOD_ABI::detail::sharding {
+namespace synod::inline SYNOD_ABI::runtime::sharding {
 
 class call_observer {
  public:
@@ -28,6 +28,6 @@ class call_observer {
   ~call_observer() = default;
 };
 
-}  // namespace synod::inline SYNOD_ABI::detail::sharding
+}  // namespace synod::inline SYNOD_ABI::runtime::sharding
 
 #include "synod/base/detail/restore_macros.inc"

@@ -16,7 +16,7 @@
 #include "synod/base/mutant.hpp"
 #include "synod/runtime/shard/base/transaction_messages.hpp"
 
-namespace synod::inline SYNOD_ABI::detail::sharding {
+namespace synod::inline SYNOD_ABI::runtime::sharding {
 
 struct participant {
   group_id shard = 0;
@@ -319,6 +319,6 @@ class commit_protocol {
   std::optional<ending> outcome_;
 };
 
-}  // namespace synod::inline SYNOD_ABI::detail::sharding
+}  // namespace synod::inline SYNOD_ABI::runtime::sharding
 
 #include "synod/base/detail/restore_macros.inc"

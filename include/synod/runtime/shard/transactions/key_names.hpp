@@ -19,7 +19,7 @@
 #include "synod/hash/xxh3.hpp"
 #include "synod/runtime/shard/base/transaction_messages.hpp"
 
-namespace synod::inline SYNOD_ABI::detail::sharding {
+namespace synod::inline SYNOD_ABI::runtime::sharding {
 
 /// For a key that no call contains as a string.
 inline std::string hashed_key_name(std::uint64_t hash) {
@@ -48,7 +48,8 @@ inline std::vector<std::string> key_names(std::span<lock_request const> locks,
     byte_view const call = one.call;
     for (std::size_t at = 0; at < std::min(call.size(), searched_bytes) && !unnamed.empty(); ++at) {
       byte_view found;
-      if (!byte_reader{call.subspan(at)}.get(found) || found.size() > max_key_bytes) continue;
+      if (!detail::byte_reader{call.subspan(at)}.get(found) || found.size() > max_key_bytes)
+        continue;
       std::string_view const text{reinterpret_cast<char const*>(found.data()), found.size()};
       if (auto const match = unnamed.extract(xxh3::hash(text, 0))) names[match.mapped()] = text;
     }
@@ -56,6 +57,6 @@ inline std::vector<std::string> key_names(std::span<lock_request const> locks,
   return names;
 }
 
-}  // namespace synod::inline SYNOD_ABI::detail::sharding
+}  // namespace synod::inline SYNOD_ABI::runtime::sharding
 
 #include "synod/base/detail/restore_macros.inc"

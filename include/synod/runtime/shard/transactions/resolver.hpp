@@ -20,7 +20,7 @@
 #include "synod/runtime/shard/base/shard_calls.hpp"
 #include "synod/runtime/shard/machine/shard_state.hpp"
 
-namespace synod::inline SYNOD_ABI::detail::sharding {
+namespace synod::inline SYNOD_ABI::runtime::sharding {
 
 /// What a forced recovery has decided about a prepared transaction.
 enum class recovery_verdict : std::uint8_t { none, committed, aborted, held, decider_lost };
@@ -66,7 +66,7 @@ class resolver final : public group_observer {
 
   void schedule() {
     if (!alive_ || watched_.empty() || std::exchange(is_scheduled_, true)) return;
-    scheduler& clock = calls_->clock();
+    detail::scheduler& clock = calls_->clock();
     clock.start_timer(clock.now() + duration{abandon_after_.ns / scans_until_abandoned},
                       [this, alive = std::weak_ptr<void>{alive_}](bool is_due) {
                         if (!alive.expired()) is_due ? scan() : alive_.reset();
@@ -173,6 +173,6 @@ class resolver final : public group_observer {
   std::shared_ptr<void> alive_ = std::make_shared<bool>();
 };
 
-}  // namespace synod::inline SYNOD_ABI::detail::sharding
+}  // namespace synod::inline SYNOD_ABI::runtime::sharding
 
 #include "synod/base/detail/restore_macros.inc"

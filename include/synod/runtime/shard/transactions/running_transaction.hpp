@@ -20,7 +20,7 @@
 #include "synod/runtime/shard/base/shard_calls.hpp"
 #include "synod/runtime/shard/transactions/commit_protocol.hpp"
 
-namespace synod::inline SYNOD_ABI::detail::sharding {
+namespace synod::inline SYNOD_ABI::runtime::sharding {
 
 /// What the transactions of one client share.
 struct transaction_client {
@@ -101,7 +101,7 @@ class running_transaction : public std::enable_shared_from_this<running_transact
     cancel_ = options.cancel;
     if (client_->is_stopped) return give_up(call_status::not_running), false;
     if (is_cancelled()) return give_up(call_status::cancelled), false;
-    scheduler& clock = calls().clock();
+    detail::scheduler& clock = calls().clock();
     duration const timeout = options.timeout.value_or(calls().default_timeout());
     if (timeout == duration{}) return give_up(call_status::timed_out), false;
     deadline_ = clock.now() + timeout;
@@ -132,7 +132,7 @@ class running_transaction : public std::enable_shared_from_this<running_transact
   }
 
   void schedule_tick() {
-    scheduler& clock = calls().clock();
+    detail::scheduler& clock = calls().clock();
     instant due = clock.now() + tick_interval;
     if (then_) due = std::min(due, deadline_);
     clock.cancel_timer(timer_);
@@ -215,7 +215,8 @@ class running_transaction : public std::enable_shared_from_this<running_transact
       conflicts_ += strategy_ == lock_strategy::enqueue_all ? max_yields : 1;
       strategy_ = conflicts_ < max_yields ? lock_strategy::yielding : lock_strategy::in_order;
     }
-    if (cause == obstacle::silent_shard) patience_ = backoff{{}, max_patience}.after(patience_);
+    if (cause == obstacle::silent_shard)
+      patience_ = detail::backoff{{}, max_patience}.after(patience_);
     // A shard that is lost or awaits a restore rejects each attempt at once.
     bool const was_quick = calls().clock().now() - attempt_start_ < milliseconds(100);
     is_paused_ = cause == obstacle::in_doubt || (cause == obstacle::silent_shard && was_quick);
@@ -275,7 +276,7 @@ class running_transaction : public std::enable_shared_from_this<running_transact
   /// How long locks are held while another shard does not respond.
   duration patience_ = seconds(1);
   bool is_paused_ = false;  ///< until the next tick
-  scheduler::timer timer_{};
+  detail::scheduler::timer timer_{};
 
   handler then_;
   instant deadline_;
@@ -283,6 +284,6 @@ class running_transaction : public std::enable_shared_from_this<running_transact
   subscription cancel_link_;
 };
 
-}  // namespace synod::inline SYNOD_ABI::detail::sharding
+}  // namespace synod::inline SYNOD_ABI::runtime::sharding
 
 #include "synod/base/detail/restore_macros.inc"

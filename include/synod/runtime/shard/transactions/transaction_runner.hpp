@@ -15,12 +15,12 @@
 #include "synod/hash/xxh3.hpp"
 #include "synod/runtime/shard/transactions/running_transaction.hpp"
 
-namespace synod::inline SYNOD_ABI::detail::sharding {
+namespace synod::inline SYNOD_ABI::runtime::sharding {
 
 /// Keys with equal hashes share a lock, which is safe.
 inline std::uint64_t lock_key(std::string_view key) noexcept { return xxh3::hash(key, 0); }
 
-inline running_transaction::handler as_transaction_handler(completion<responses> then) {
+inline running_transaction::handler as_transaction_handler(detail::completion<responses> then) {
   return [done = std::move(then)](commit_protocol::ending how, responses results) {
     how.status == call_status::done ? done(std::move(results)) : done(how.status);
   };
@@ -37,7 +37,7 @@ class held_locks {
   }
   /// Yields `conflict` if any lock was lost, or `work` needs another. Always releases the locks.
   void commit(std::vector<participant> const& work, call_options const& options,
-              completion<responses> then) const {
+              detail::completion<responses> then) const {
     running()->commit(work, options, as_transaction_handler(std::move(then)));
   }
   transaction id() const { return running()->holder(); }
@@ -85,11 +85,11 @@ class transaction_runner {
   }
   /// Yields one response for each participant.
   void run(std::vector<participant> work, call_options const& options,
-           completion<responses> then) const {
+           detail::completion<responses> then) const {
     make(std::move(work))->run(options, as_transaction_handler(std::move(then)));
   }
   void lock(std::vector<participant> work, call_options const& options,
-            completion<held_locks> then) const {
+            detail::completion<held_locks> then) const {
     held_locks const held{make(std::move(work))};
     held.running()->lock(
         held.owner_, options,
@@ -154,6 +154,6 @@ class transaction_runner {
   std::shared_ptr<transaction_client> client_;
 };
 
-}  // namespace synod::inline SYNOD_ABI::detail::sharding
+}  // namespace synod::inline SYNOD_ABI::runtime::sharding
 
 #include "synod/base/detail/restore_macros.inc"

@@ -22,7 +22,7 @@
 #include "synod/runtime/shard/transactions/call_observer.hpp"
 #include "synod/runtime/shard/transactions/transaction_runner.hpp"
 
-namespace synod::inline SYNOD_ABI::detail::sharding {
+namespace synod::inline SYNOD_ABI::runtime::sharding {
 
 /// An argument of `transact`: a call, the result of `synod::on`, or a vector of either.
 template <class T>
@@ -70,19 +70,20 @@ concept operation_token =
     !std::is_convertible_v<T, call_options> && !calls_to<std::decay_t<T>, Machine>;
 
 template <class Machine, class Argument>
-consteval sharded_call_hook::id participant_mistake(std::type_identity<Argument>) {
+consteval detail::sharded_call_hook::id participant_mistake(std::type_identity<Argument>) {
   using call = typename argument<Argument>::call;
   if constexpr (!call_of<call, Machine>) {
-    return sharded_call_hook::bad_unlisted;
+    return detail::sharded_call_hook::bad_unlisted;
   } else if constexpr (!question_of<call, Machine> && !transactional<call, Machine>) {
-    return sharded_call_hook::bad_participant;
+    return detail::sharded_call_hook::bad_participant;
   } else {
     return sharding::key_mistake<call>(argument<Argument>::source);
   }
 }
 template <class Machine, class... Each>
-consteval sharded_call_hook::id participant_mistake(std::type_identity<std::tuple<Each...>>) {
-  return detail::first_wrong(sharded_call_hook::none,
+consteval detail::sharded_call_hook::id participant_mistake(
+    std::type_identity<std::tuple<Each...>>) {
+  return detail::first_wrong(detail::sharded_call_hook::none,
                              sharding::participant_mistake<Machine>(std::type_identity<Each>{})...);
 }
 
@@ -137,7 +138,7 @@ struct call_reporter {
   void add(keyed_call<Call> const& one) {
     if constexpr (call_of<Call, Machine>) {
       if (!sharding::has_own_key(one)) return;  // it will be rejected
-      to.on_call({one.key, qualified_type_name<Call>(), question_of<Call, Machine>,
+      to.on_call({one.key, detail::qualified_type_name<Call>(), question_of<Call, Machine>,
                   sharding::call_bytes<Machine>(one.call)});
     }
   }
@@ -154,7 +155,8 @@ class response_decoder {
     using response = participant_response<Machine, Call>;
     byte_view const bytes = all_[at_++];
     if (!bytes.empty()) {
-      if (auto value = decode_any_form<response>(bytes.subspan(1))) return *std::move(value);
+      if (auto value = detail::decode_any_form<response>(bytes.subspan(1)))
+        return *std::move(value);
     }
     is_readable_ = false;
     return {};
@@ -196,6 +198,6 @@ class response_decoder {
   bool is_readable_ = true;
 };
 
-}  // namespace synod::inline SYNOD_ABI::detail::sharding
+}  // namespace synod::inline SYNOD_ABI::runtime::sharding
 
 #include "synod/base/detail/restore_macros.inc"

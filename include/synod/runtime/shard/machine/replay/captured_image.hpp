@@ -13,7 +13,7 @@
 #include "synod/runtime/shard/base/transaction_messages.hpp"
 #include "synod/runtime/shard/machine/shard_versions.hpp"
 
-namespace synod::inline SYNOD_ABI::detail::sharding::replay {
+namespace synod::inline SYNOD_ABI::runtime::sharding::replay {
 
 /// `call` is the image's number, for which `new_image` returns the buffer. Responds with the size.
 std::size_t capture(any_typed_machine const& user, image_header const& header, byte_view call,
@@ -26,6 +26,6 @@ std::size_t capture(any_typed_machine const& user, image_header const& header, b
   return write_value(size, out);
 }
 
-}  // namespace synod::inline SYNOD_ABI::detail::sharding::replay
+}  // namespace synod::inline SYNOD_ABI::runtime::sharding::replay
 
 #include "synod/base/detail/restore_macros.inc"

@@ -36,12 +36,12 @@ struct compact;
 }  // namespace coordination
 }  // namespace synod::inline SYNOD_ABI
 
-namespace synod::inline SYNOD_ABI::detail::sharding::replay {
+namespace synod::inline SYNOD_ABI::runtime::sharding::replay {
 
 /// The numbers of members and calls that a type had under protocol 8.
 struct first_size {
-  std::size_t members = all_members;
-  std::size_t calls = numbers_per_list;
+  std::size_t members = detail::all_members;
+  std::size_t calls = detail::numbers_per_list;
 };
 // A derived type has the size of its base.
 constexpr first_size size_of(void const*) { return {}; }
@@ -61,19 +61,19 @@ template <class T>
 inline constexpr first_size first_size_of = replay::size_of(static_cast<T const*>(nullptr));
 
 inline machine_program without_schemas(machine_program program) {
-  for (machine_version& each : program.versions) drop_schema(each);
+  for (machine_version& each : program.versions) detail::drop_schema(each);
   return program;
 }
 
 template <class Machine, class... Calls>
 void reduce(machine_version& known, calls<Calls...>) {
   auto const cut = [](auto& list, std::size_t size) { list.resize(std::min(list.size(), size)); };
-  drop_schema(known);
+  detail::drop_schema(known);
   [[maybe_unused]] std::size_t place = 0;
   (cut(known.calls[place++].members, first_size_of<Calls>.members), ...);
   cut(known.calls, first_size_of<Machine>.calls);
   cut(known.state.members, first_size_of<Machine>.members);
-  if (first_size_of<Machine>.calls != numbers_per_list) known.rules = 0;
+  if (first_size_of<Machine>.calls != detail::numbers_per_list) known.rules = 0;
 }
 
 /// Gives `program` the form that it had under protocol 8. `Owners` are a composed machine and its
@@ -82,11 +82,11 @@ template <class... Owners, class... Lists>
 void reduce(machine_program& program, auto const& has_hooks, calls<Owners...>, calls<Lists...>) {
   std::size_t list = 0;
   (replay::reduce<Owners>(program.versions[list++], Lists{}), ...);
-  std::array<bool, (std::min(count_of<Lists>, first_size_of<Owners>.calls) + ...)> hooks{};
+  std::array<bool, (std::min(detail::count_of<Lists>, first_size_of<Owners>.calls) + ...)> hooks{};
   auto from = has_hooks.begin();
   auto to = hooks.begin();
-  ((to = std::copy_n(from, std::min(count_of<Lists>, first_size_of<Owners>.calls), to),
-    from += count_of<Lists>),
+  ((to = std::copy_n(from, std::min(detail::count_of<Lists>, first_size_of<Owners>.calls), to),
+    from += detail::count_of<Lists>),
    ...);
   program.signature = signature_of(program.versions, hooks);
 }
@@ -99,6 +99,6 @@ inline std::optional<machine_program> program_with(std::uint64_t signature,
   return std::nullopt;
 }
 
-}  // namespace synod::inline SYNOD_ABI::detail::sharding::replay
+}  // namespace synod::inline SYNOD_ABI::runtime::sharding::replay
 
 #include "synod/base/detail/restore_macros.inc"

@@ -12,7 +12,7 @@
 #include "synod/runtime/shard/base/shard_map.hpp"
 #include "synod/runtime/shard/map/control_task.hpp"
 
-namespace synod::inline SYNOD_ABI::detail::sharding::replay {
+namespace synod::inline SYNOD_ABI::runtime::sharding::replay {
 
 inline bool has_unplanned_recovery(control_environment const& node, shard_map const& known) {
   return node.recovered_version() == 0 &&
@@ -31,6 +31,6 @@ inline std::optional<shard_map> recovered_map(control_environment const& node, s
   return known;
 }
 
-}  // namespace synod::inline SYNOD_ABI::detail::sharding::replay
+}  // namespace synod::inline SYNOD_ABI::runtime::sharding::replay
 
 #include "synod/base/detail/restore_macros.inc"
