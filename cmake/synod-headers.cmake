@@ -786,7 +786,7 @@ set(SYNOD_HEADERS
   synod/detail/library/coordination_state.ipp
   synod/detail/library/local_cluster.ipp
   # runtime
-  synod/runtime/calls/any_typed_machine.hpp
+  synod/runtime/calls/any_machine.hpp
   synod/runtime/calls/call_adapter.hpp
   synod/runtime/calls/call_catalog.hpp
   synod/runtime/calls/call_limits.hpp

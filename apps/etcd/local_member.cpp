@@ -12,7 +12,7 @@ using synod::call_status;
 
 // `synod::service<machine>`, but with tuning.
 class local_member::running_service final
-    : public synod::basic_service<synod::runtime::any_typed_machine>,
+    : public synod::basic_service<synod::runtime::any_machine>,
       public synod::replicated<machine> {
  public:
   running_service(synod_daemon::node_process& process, synod::service_tuning const& tuning)
@@ -20,7 +20,7 @@ class local_member::running_service final
             process.loop(),
             starts<machine, synod::raft::core<synod::raft_on_any_log>>(
                 process.service_options(), tuning,
-                synod::runtime::any_typed_machine{synod::typed_machine<machine>{initial_state()}})),
+                synod::runtime::any_machine{synod::typed_machine<machine>{initial_state()}})),
         replicated(host()) {}
 };
 

@@ -13,13 +13,13 @@
 #include "apps/etcd/member.hpp"
 #include "apps/etcd/options.hpp"
 #include "synod/adapters/asio/service_node.hpp"
-#include "synod/runtime/calls/any_typed_machine.hpp"
+#include "synod/runtime/calls/any_machine.hpp"
 
 namespace synod_etcd {
 
 class local_member final : public member, private synod::adapters::loop_caller {
  public:
-  using service_node = synod::adapters::service_node<synod::runtime::any_typed_machine>;
+  using service_node = synod::adapters::service_node<synod::runtime::any_machine>;
 
   /// Throws as the constructor of a service does. The process ends when the service does.
   local_member(synod_daemon::node_process& process, etcd_options const& options,

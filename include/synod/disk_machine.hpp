@@ -18,7 +18,7 @@ namespace synod::inline SYNOD_ABI {
 template <detail::is_disk_machine Machine>
 class typed_machine<Machine> : public typed_machine<runtime::disk_calls<Machine>> {
  public:
-  static runtime::any_typed_machine erase(Machine&& machine) {
+  static runtime::any_machine erase(Machine&& machine) {
     auto const opened = std::make_shared<std::unique_ptr<disk_machine>>(
         std::make_unique<Machine>(std::move(machine)));
     return runtime::erase_on_disk<Machine>({[opened] { return std::move(*opened); }});
@@ -47,7 +47,7 @@ class [[nodiscard]] database_opener {
                 adopts} {}
 
   /// For the service.
-  runtime::any_typed_machine erase() const { return runtime::erase_on_disk<Machine>(source_); }
+  runtime::any_machine erase() const { return runtime::erase_on_disk<Machine>(source_); }
 
  private:
   runtime::database_source source_;

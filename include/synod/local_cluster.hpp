@@ -19,7 +19,7 @@
 #include "synod/base/any_duration.hpp"
 #include "synod/base/reply.hpp"
 #include "synod/machine/typed_machine.hpp"
-#include "synod/runtime/calls/any_typed_machine.hpp"
+#include "synod/runtime/calls/any_machine.hpp"
 #include "synod/runtime/plain/local_nodes.hpp"
 #include "synod/service/call_type.hpp"
 #include "synod/service/detail/erased_machine.hpp"

@@ -23,7 +23,7 @@
 #include "synod/adapters/asio/running_host.hpp"
 #include "synod/adapters/asio/service_node.hpp"
 #include "synod/base/abi.hpp"
-#include "synod/runtime/calls/any_typed_machine.hpp"
+#include "synod/runtime/calls/any_machine.hpp"
 #include "synod/service/byte_calls.hpp"
 #include "synod/service/detail/erased_machine.hpp"
 #include "synod/service/future.hpp"
@@ -45,10 +45,10 @@ namespace adapters {
 template <class Machine, class Core>
 class service_host;
 
-extern template std::shared_ptr<service_node<runtime::any_typed_machine>>
-start_node<runtime::any_typed_machine, raft::core<raft_on_any_log>>(
+extern template std::shared_ptr<service_node<runtime::any_machine>>
+start_node<runtime::any_machine, raft::core<raft_on_any_log>>(
     boost::asio::io_context&, std::span<synod::detail::call_type const>, service_options const&,
-    service_tuning const&, runtime::any_typed_machine);
+    service_tuning const&, runtime::any_machine);
 }  // namespace adapters
 #endif
 
@@ -96,7 +96,7 @@ class basic_service : protected adapters::running_host {
   static auto starts(service_options const& options, service_tuning const& tuning,
                      Machine&& initial) {
 #if defined(SYNOD_LINKS_LIBRARY)
-    if constexpr (!std::same_as<Machine, runtime::any_typed_machine> ||
+    if constexpr (!std::same_as<Machine, runtime::any_machine> ||
                   !std::same_as<Core, raft::core<raft_on_any_log>>) {
       static_assert(detail::is_complete<adapters::service_host<Machine, Core>>,
                     "service: for another protocol or a byte-level state machine, include "
@@ -121,7 +121,7 @@ class basic_service : protected adapters::running_host {
 /// The nodes agree by `Core`, the same one on all of them: any log protocol on `any_log`, such as
 /// `paxos::core`.
 template <class Machine, class Core = raft::core<raft_on_any_log>>
-class service : public basic_service<runtime::any_typed_machine>, public replicated<Machine> {
+class service : public basic_service<runtime::any_machine>, public replicated<Machine> {
   static_assert(sizeof(detail::service_report<Machine>) != 0);
 
  public:

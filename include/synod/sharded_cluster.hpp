@@ -75,7 +75,7 @@ class cluster_parts {
   template <class Machine>
   cluster_parts(sharded_cluster_options const& options, Machine initial)
       : keys_(options.checks_keys
-                  ? std::make_unique<key_check>(any_typed_machine{typed_machine<Machine>{initial}})
+                  ? std::make_unique<key_check>(any_machine{typed_machine<Machine>{initial}})
                   : nullptr),
         world_(options.seed, {}, UINT64_MAX),
         hosts_(world_, sharding::hosts_setup(options, std::move(initial))) {}

@@ -68,8 +68,7 @@ inline constexpr bool is_checked_by_tests<coordination::machine> = true;
 extern template std::span<call_type const> call_table<coordination::machine>();
 extern template std::vector<std::vector<struct_layout>> call_layouts<coordination::machine>();
 extern template program_types described_calls<coordination::machine>();
-extern template runtime::any_typed_machine erase_type<coordination::machine>(
-    coordination::machine&&);
+extern template runtime::any_machine erase_type<coordination::machine>(coordination::machine&&);
 #endif
 
 /// So that a client of locks compiles no codec of the queues or the store.

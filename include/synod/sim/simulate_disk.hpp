@@ -30,7 +30,7 @@ template <detail::is_disk_machine Machine, std::invocable<std::string const&> Op
 disk_report simulate(std::uint64_t seeds, Open open, Commands commands, Invariants invariants,
                      std::uint64_t first_seed = 0) {
   auto const subject = detail::machine_subject::of<Machine>(std::move(open), std::move(commands));
-  auto const broken = [&](runtime::any_typed_machine const& state) -> std::string {
+  auto const broken = [&](runtime::any_machine const& state) -> std::string {
     // The first migrations may create the tables.
     if (!state.has_agreed() && runtime::disk_host::of(state).database.hooks.migrate != nullptr)
       return "";

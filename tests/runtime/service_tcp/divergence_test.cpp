@@ -193,8 +193,8 @@ TEST_CASE("a state that may be large is hashed in a child, whose failure is surv
 TEST_CASE("a large typed state has the same hash in the background") {
   table large;
   large.apply({20'000});
-  synod::runtime::any_typed_machine const state{typed_machine<table>{large}};
-  background_hasher<synod::runtime::any_typed_machine> hasher;
+  synod::runtime::any_machine const state{typed_machine<table>{large}};
+  background_hasher<synod::runtime::any_machine> hasher;
   hasher.begin(state);
   CHECK(outcome_of(hasher).digest.value().saved == hash_state(state).digest.value().saved);
 }

@@ -12,7 +12,7 @@
 #include "synod/replica.hpp"
 #include "synod/runtime/asio/snapshot_saver.hpp"
 #include "synod/runtime/asio/thread_background.hpp"
-#include "synod/runtime/calls/any_typed_machine.hpp"
+#include "synod/runtime/calls/any_machine.hpp"
 #include "synod/runtime/node/large_snapshots.hpp"
 
 namespace synod::test {
@@ -40,7 +40,7 @@ struct snapshot_rig {
     void on_answer(ticket, answer const&) noexcept {}
   };
   struct config : raft::with<option::storage<memory_log>> {};
-  using erased = runtime::any_typed_machine;
+  using erased = runtime::any_machine;
   using node_type = replica<raft::core<config>, nowhere, erased, nowhere>;
 
   boost::asio::io_context loop;

@@ -11,7 +11,7 @@
 #include <utility>
 
 #include "synod/reflect/print.hpp"
-#include "synod/runtime/calls/any_typed_machine.hpp"
+#include "synod/runtime/calls/any_machine.hpp"
 #include "synod/runtime/plain/replica_group.hpp"
 #include "synod/runtime/plain/service_client.hpp"
 #include "synod/service/memory_disk.hpp"
@@ -82,7 +82,7 @@ class plain_node final : public plain_process, hosting::group_observer, hosting:
             [](std::string const&, std::string const&) {}, this) {
     if (saves_in_background) snapshot_in_place_bytes = 1;
     clients_.port().set_max_bytes(options.max_client_bytes);
-    auto initial = group.make_machine(runtime::any_typed_machine{typed_machine<busy_machine>{}});
+    auto initial = group.make_machine(runtime::any_machine{typed_machine<busy_machine>{}});
     group.open(any_log{std::make_shared<memory_disk>(in.bits())});
     group.start(std::move(initial));
     (void)clients_.network().listen(hosting::read_address("clients", options.clients));
@@ -124,7 +124,7 @@ class plain_node final : public plain_process, hosting::group_observer, hosting:
   std::function<void(std::string_view)> events_;
 
  public:
-  hosting::replica_group<runtime::any_typed_machine, raft::core<raft_on_any_log>,
+  hosting::replica_group<runtime::any_machine, raft::core<raft_on_any_log>,
                          detail::node_sim::simulated_member>
       group;
 

@@ -21,7 +21,7 @@
 namespace {
 
 namespace sharding = synod::runtime::sharding;
-using synod::runtime::any_typed_machine;
+using synod::runtime::any_machine;
 using synod::test::stored_snapshot;
 using bank_with_part = upgrade_test::v1::bank;
 
@@ -45,8 +45,8 @@ auto typed_sessions(container which, int rows) {
     if (which == container::listed) state.listed.push_back(row);
     if (which == container::hashed) state.hashed[i] = row;
   }
-  return synod::machine::sessions<any_typed_machine>::make(
-             {}, any_typed_machine{synod::typed_machine{std::move(state)}})
+  return synod::machine::sessions<any_machine>::make(
+             {}, any_machine{synod::typed_machine{std::move(state)}})
       .value();
 }
 

@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "synod/machine/sessions.hpp"
-#include "synod/runtime/calls/any_typed_machine.hpp"
+#include "synod/runtime/calls/any_machine.hpp"
 #include "synod/runtime/calls/call_adapter.hpp"
 #include "synod/service/detail/rejected_commands.hpp"
 #include "tests/support/catch.hpp"
@@ -66,7 +66,7 @@ bytes announcement() {
 }
 
 struct test_node {
-  using sessions = synod::machine::sessions<synod::runtime::any_typed_machine>;
+  using sessions = synod::machine::sessions<synod::runtime::any_machine>;
 
   template <class Machine>
   test_node(Machine initial, bytes const& version)
@@ -80,7 +80,7 @@ struct test_node {
   bytes admit(bytes const& call) const {
     synod::runtime::call_catalog const calls{state.inner().types()};
     bytes const adapted =
-        synod::runtime::call_adapter<synod::runtime::any_typed_machine>{calls, state.inner()}(call);
+        synod::runtime::call_adapter<synod::runtime::any_machine>{calls, state.inner()}(call);
     return adapted.empty() ? call : adapted;
   }
   bytes apply(bytes const& call) {
@@ -126,8 +126,8 @@ TEST_CASE("a call that outgrows the limit when it is completed is rejected") {
   test_node node{newer{}, announcement<newer>()};
   bytes const call = encoded<older>(old_pay{});
   synod::runtime::call_catalog const calls{node.state.inner().types()};
-  synod::runtime::call_adapter<synod::runtime::any_typed_machine> const adapt{
-      calls, node.state.inner(), call.size()};
+  synod::runtime::call_adapter<synod::runtime::any_machine> const adapt{calls, node.state.inner(),
+                                                                        call.size()};
   CHECK(node.status_of(adapt(call)) == call_status::not_understood);
 }
 

@@ -35,7 +35,7 @@
 #include "synod/runtime/asio/peer_acceptor.hpp"
 #include "synod/runtime/asio/startup_pages.hpp"
 #include "synod/runtime/asio/status_pages.hpp"
-#include "synod/runtime/calls/any_typed_machine.hpp"
+#include "synod/runtime/calls/any_machine.hpp"
 #include "synod/runtime/calls/client_calls.hpp"
 #include "synod/runtime/node/admin_calls.hpp"
 #include "synod/runtime/node/checked_options.hpp"
@@ -215,7 +215,7 @@ class service_host final : public service_node<Machine>,
 
   runtime::status_report machine_report(runtime::status_report all) const {
     all.now = node_.group().estimated_time(node_.now());
-    if constexpr (std::same_as<Machine, runtime::any_typed_machine>) state().inner().report(all);
+    if constexpr (std::same_as<Machine, runtime::any_machine>) state().inner().report(all);
     return all;
   }
   runtime::node_status status() const {

@@ -3,11 +3,11 @@
 #pragma once
 
 #include "synod/coordination/machine.hpp"
-#include "synod/runtime/calls/any_typed_machine.hpp"
+#include "synod/runtime/calls/any_machine.hpp"
 #include "synod/service/detail/erased_machine.hpp"
 
 namespace synod::inline SYNOD_ABI::detail {
 
-template runtime::any_typed_machine erase_type<coordination::machine>(coordination::machine&&);
+template runtime::any_machine erase_type<coordination::machine>(coordination::machine&&);
 
 }  // namespace synod::inline SYNOD_ABI::detail

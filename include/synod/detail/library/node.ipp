@@ -7,9 +7,9 @@
 
 namespace synod::inline SYNOD_ABI::adapters {
 
-template std::shared_ptr<service_node<runtime::any_typed_machine>>
-start_node<runtime::any_typed_machine, raft::core<raft_on_any_log>>(
+template std::shared_ptr<service_node<runtime::any_machine>>
+start_node<runtime::any_machine, raft::core<raft_on_any_log>>(
     boost::asio::io_context&, std::span<synod::detail::call_type const>, service_options const&,
-    service_tuning const&, runtime::any_typed_machine);
+    service_tuning const&, runtime::any_machine);
 
 }  // namespace synod::inline SYNOD_ABI::adapters

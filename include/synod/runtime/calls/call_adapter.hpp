@@ -36,7 +36,7 @@ inline std::vector<std::byte> encode_scanned(std::span<std::byte const> call,
   return bytes;
 }
 
-/// What a node makes of the calls that it proposes. `Machine` is an `any_typed_machine`.
+/// What a node makes of the calls that it proposes. `Machine` is an `any_machine`.
 template <class Machine>
 struct call_adapter {
   call_catalog const& calls;

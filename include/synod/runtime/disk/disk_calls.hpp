@@ -19,7 +19,7 @@
 #include "synod/machine/disk_machine.hpp"
 #include "synod/machine/era.hpp"
 #include "synod/machine/typed_machine.hpp"
-#include "synod/runtime/calls/any_typed_machine.hpp"
+#include "synod/runtime/calls/any_machine.hpp"
 #include "synod/runtime/disk/disk_holder.hpp"
 #include "synod/runtime/disk/disk_worker.hpp"
 
@@ -124,8 +124,8 @@ disk_hooks hooks_of() noexcept {
   }
   if constexpr (detail::imports<Machine>) {
     using in_memory = typename Machine::imports_from;
-    found.make_in_memory = [] { return any_typed_machine{typed_machine<in_memory>{}}; };
-    found.import_state = [](disk_machine& one, any_typed_machine const& from) {
+    found.make_in_memory = [] { return any_machine{typed_machine<in_memory>{}}; };
+    found.import_state = [](disk_machine& one, any_machine const& from) {
       static_cast<Machine&>(one).import_state(from.value<in_memory>());
     };
   }
@@ -134,10 +134,10 @@ disk_hooks hooks_of() noexcept {
 
 /// The database is not opened yet.
 template <class Machine>
-any_typed_machine erase_on_disk(database_source source) {
+any_machine erase_on_disk(database_source source) {
   auto const host = std::make_shared<disk_host>(std::move(source), hooks_of<Machine>());
-  return any_typed_machine{std::make_unique<disk_holder>(
-      host, host->database, any_typed_machine{typed_machine<disk_calls<Machine>>{}})};
+  return any_machine{std::make_unique<disk_holder>(
+      host, host->database, any_machine{typed_machine<disk_calls<Machine>>{}})};
 }
 
 }  // namespace synod::inline SYNOD_ABI::runtime

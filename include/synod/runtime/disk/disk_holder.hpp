@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSL-1.0
-// Presents a machine on disk as an `any_typed_machine`.
+// Presents a machine on disk as an `any_machine`.
 #pragma once
 
 #include "synod/base/detail/suspend_macros.inc"
@@ -20,7 +20,7 @@
 #include "synod/base/result.hpp"
 #include "synod/machine/detail/failed_command.hpp"
 #include "synod/reflect/chunk_writer.hpp"
-#include "synod/runtime/calls/any_typed_machine.hpp"
+#include "synod/runtime/calls/any_machine.hpp"
 #include "synod/runtime/disk/disk_formats.hpp"
 #include "synod/runtime/disk/disk_outcome.hpp"
 #include "synod/runtime/disk/guarded_database.hpp"
@@ -33,16 +33,16 @@ namespace synod::inline SYNOD_ABI::runtime {
 ///
 /// A copy either calls the database, and belongs to its thread, or has a `replay`, and never
 /// touches the database.
-class disk_holder final : public any_typed_machine::base {
+class disk_holder final : public any_machine::base {
   using bytes = std::span<std::byte const>;
 
  public:
   /// `calls` holds a `disk_calls`.
   disk_holder(std::shared_ptr<disk_state> owner, guarded_database& database,
-              any_typed_machine calls) noexcept
+              any_machine calls) noexcept
       : host(std::move(owner)), database_(database), calls_(std::move(calls)) {}
 
-  static disk_holder& of(any_typed_machine const& on_disk) noexcept {
+  static disk_holder& of(any_machine const& on_disk) noexcept {
     return static_cast<disk_holder&>(on_disk.held());
   }
 
@@ -129,7 +129,7 @@ class disk_holder final : public any_typed_machine::base {
     if (origin != 0) machine::detail::append(out, origin);
     for (std::byte const each : disk_trailer{0, false, origin != 0}.encode()) out.push_back(each);
   }
-  result<any_typed_machine> restored(bytes saved) const override {
+  result<any_machine> restored(bytes saved) const override {
     auto const trailer = disk_trailer::decode(saved);
     if (!trailer) return trailer.error();
     saved = saved.first(saved.size() - disk_trailer::size);
@@ -142,7 +142,7 @@ class disk_holder final : public any_typed_machine::base {
     auto versions = calls_.restored(saved);
     if (!versions) return versions.error();
     made->calls_ = std::move(versions).value();
-    return any_typed_machine{std::move(made)};
+    return any_machine{std::move(made)};
   }
   bool saves_within(std::uint64_t) const noexcept override { return false; }
   bool can_freeze() const noexcept override { return true; }
@@ -216,7 +216,7 @@ class disk_holder final : public any_typed_machine::base {
   }
 
   guarded_database& database_;
-  any_typed_machine calls_;
+  any_machine calls_;
   std::optional<std::vector<listed_limit>> limits_;  // empty: the database's initial ones
   std::optional<instant> deadline_;                  // as replayed
   std::shared_ptr<disk_view> view_;                  // of a frozen copy

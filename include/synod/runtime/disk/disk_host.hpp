@@ -21,7 +21,7 @@
 #include "synod/base/time.hpp"
 #include "synod/machine/disk_machine.hpp"
 #include "synod/machine/sessions.hpp"
-#include "synod/runtime/calls/any_typed_machine.hpp"
+#include "synod/runtime/calls/any_machine.hpp"
 #include "synod/runtime/disk/disk_formats.hpp"
 #include "synod/runtime/disk/disk_loader.hpp"
 #include "synod/runtime/disk/disk_pipeline.hpp"
@@ -38,7 +38,7 @@ class disk_host final : public disk_pipeline {
 
   std::function<void()> on_sync;  ///< for a simulation
 
-  static disk_host& of(any_typed_machine const& on_disk) noexcept {
+  static disk_host& of(any_machine const& on_disk) noexcept {
     return static_cast<disk_host&>(*on_disk.disk());
   }
 

@@ -23,7 +23,7 @@
 #include "synod/base/error.hpp"
 #include "synod/machine/disk_machine.hpp"
 #include "synod/machine/limit_visitor.hpp"
-#include "synod/runtime/calls/any_typed_machine.hpp"
+#include "synod/runtime/calls/any_machine.hpp"
 #include "synod/runtime/disk/disk_formats.hpp"
 #include "synod/runtime/disk/disk_outcome.hpp"
 
@@ -34,8 +34,8 @@ struct disk_hooks {
   void (*visit_limits)(disk_machine&, limit_visitor const&) = nullptr;
   std::optional<std::uint64_t> (*available_bytes)(disk_machine&) = nullptr;
   std::optional<std::string> (*migrate)(disk_machine&, migration_step const&) = nullptr;
-  any_typed_machine (*make_in_memory)() = nullptr;
-  void (*import_state)(disk_machine&, any_typed_machine const&) = nullptr;
+  any_machine (*make_in_memory)() = nullptr;
+  void (*import_state)(disk_machine&, any_machine const&) = nullptr;
 };
 
 struct database_source {

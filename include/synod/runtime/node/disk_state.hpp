@@ -21,7 +21,7 @@
 #include "synod/base/time.hpp"
 #include "synod/consensus/log.hpp"
 #include "synod/machine/sessions.hpp"
-#include "synod/runtime/calls/any_typed_machine.hpp"
+#include "synod/runtime/calls/any_machine.hpp"
 #include "synod/runtime/node/snapshot_worker.hpp"
 
 namespace synod::inline SYNOD_ABI {
@@ -34,7 +34,7 @@ namespace synod::inline SYNOD_ABI::runtime {
 /// rest in the database. A full snapshot is taken only for a follower or a backup.
 class disk_state : public std::enable_shared_from_this<disk_state> {
  public:
-  using sessions = machine::sessions<any_typed_machine>;
+  using sessions = machine::sessions<any_machine>;
   using worker = runtime::snapshot_worker;
   using target = runtime::snapshot_target<sessions>;
 

@@ -19,7 +19,7 @@
 #include "synod/base/mutant.hpp"
 #include "synod/raft/snapshot.hpp"
 #include "synod/replica/replica.hpp"
-#include "synod/runtime/calls/any_typed_machine.hpp"
+#include "synod/runtime/calls/any_machine.hpp"
 #include "synod/runtime/node/alarm_filter.hpp"
 #include "synod/runtime/node/catch_up_watch.hpp"
 #include "synod/runtime/node/commit_watch.hpp"
@@ -239,7 +239,7 @@ class hosted_group {
     snapshot_worker* const background = replica_->saves_in_place() ? nullptr : worker();
     if (background != nullptr && background->is_busy()) return true;
     measures_at_ = replica_->applied();
-    if constexpr (std::same_as<state_type, runtime::any_typed_machine>) {
+    if constexpr (std::same_as<state_type, runtime::any_machine>) {
       // A few thousand elements are quick to count, however long their strings are.
       Machine const& state = replica_->machine();
       if (!disk && state.open_sessions() < 256 &&

@@ -21,7 +21,7 @@
 #include "synod/net/loopback.hpp"
 #include "synod/raft/core.hpp"
 #include "synod/replica/replica.hpp"
-#include "synod/runtime/calls/any_typed_machine.hpp"
+#include "synod/runtime/calls/any_machine.hpp"
 #include "synod/runtime/calls/outstanding_calls.hpp"
 #include "synod/runtime/calls/virtual_client.hpp"
 #include "synod/service/call_type.hpp"
@@ -49,8 +49,8 @@ struct local_client {
 /// See `local_cluster` for the public functions.
 class local_nodes {
  public:
-  local_nodes(std::size_t nodes, std::span<detail::call_type const> types,
-              any_typed_machine initial, std::source_location by);
+  local_nodes(std::size_t nodes, std::span<detail::call_type const> types, any_machine initial,
+              std::source_location by);
   ~local_nodes();
   local_nodes(local_nodes const&) = delete;
   local_nodes& operator=(local_nodes const&) = delete;
@@ -79,7 +79,7 @@ class local_nodes {
   bool runs(std::size_t id) const noexcept {
     return id >= 1 && id <= nodes_.size() && nodes_[id - 1].running.has_value();
   }
-  any_typed_machine const& state(std::size_t id, std::source_location by) const;
+  any_machine const& state(std::size_t id, std::source_location by) const;
 
  private:
   static constexpr std::size_t max_command_bytes = std::size_t{1} << 20;  // as of a service
@@ -89,7 +89,7 @@ class local_nodes {
 
   using core = raft::core<raft_in_memory>;
   using network = loopback<typename core::message, true>;
-  using sessions = machine::sessions<any_typed_machine>;
+  using sessions = machine::sessions<any_machine>;
   using node = replica<core, typename network::endpoint, sessions, local_client>;
   struct place {
     memory_log log;
@@ -115,7 +115,7 @@ class local_nodes {
     std::size_t at = 1;
   };
 
-  static sessions make_machine(any_typed_machine initial);
+  static sessions make_machine(any_machine initial);
   static std::vector<node_id> names(std::size_t nodes);
 
   void expect_node(std::size_t id, std::source_location by) const {

@@ -25,7 +25,7 @@ SYNOD_INLINE void local_client::disconnect() {
 }
 
 SYNOD_INLINE local_nodes::local_nodes(std::size_t nodes, std::span<detail::call_type const> types,
-                                      any_typed_machine initial, std::source_location by)
+                                      any_machine initial, std::source_location by)
     : concurrent_(std::make_unique<concurrent_client>(this, types)),
       initial_(make_machine(std::move(initial))),
       nodes_(nodes),
@@ -108,8 +108,7 @@ SYNOD_INLINE std::size_t local_nodes::leader() {
   return 0;
 }
 
-SYNOD_INLINE any_typed_machine const& local_nodes::state(std::size_t id,
-                                                         std::source_location by) const {
+SYNOD_INLINE any_machine const& local_nodes::state(std::size_t id, std::source_location by) const {
   expect_running(id, by);
   compare_states(by);
   return nodes_[id - 1].running->machine().inner();
@@ -139,7 +138,7 @@ SYNOD_INLINE auto local_nodes::concurrent_client::open(ticket id) -> node* {
   return nullptr;
 }
 
-SYNOD_INLINE auto local_nodes::make_machine(any_typed_machine initial) -> sessions {
+SYNOD_INLINE auto local_nodes::make_machine(any_machine initial) -> sessions {
   machine::session_limits limits;
   limits.max_outstanding = machine::session_client::max_window;
   limits.max_reply_bytes = max_response_bytes;

@@ -15,7 +15,7 @@
 #include "synod/service/call_type.hpp"
 
 namespace synod::inline SYNOD_ABI::runtime {
-class any_typed_machine;
+class any_machine;
 }  // namespace synod::inline SYNOD_ABI::runtime
 
 namespace synod::inline SYNOD_ABI::detail {
@@ -58,9 +58,9 @@ program_types described_calls() {
   return describe_program<Machine, false>();
 }
 
-/// Defined in any_typed_machine.hpp, which clients do not need.
+/// Defined in any_machine.hpp, which clients do not need.
 template <class Machine>
-runtime::any_typed_machine erase_type(std::type_identity_t<Machine>&& initial);
+runtime::any_machine erase_type(std::type_identity_t<Machine>&& initial);
 
 }  // namespace synod::inline SYNOD_ABI::detail
 

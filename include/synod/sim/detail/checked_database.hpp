@@ -127,7 +127,7 @@ class checked_database {
   }
 
   duration patience_;
-  runtime::any_typed_machine machine_;
+  runtime::any_machine machine_;
   bool is_open_ = false;
   std::vector<std::byte> buffer_ = std::vector<std::byte>(std::size_t{1} << 20);
   std::size_t size_ = 0;

@@ -26,7 +26,7 @@
 #include "synod/machine/calls.hpp"
 #include "synod/machine/disk_machine.hpp"
 #include "synod/machine/typed_machine.hpp"
-#include "synod/runtime/calls/any_typed_machine.hpp"
+#include "synod/runtime/calls/any_machine.hpp"
 #include "synod/service/detail/erased_machine.hpp"
 #include "synod/sim/typed_model.hpp"
 
@@ -112,12 +112,12 @@ struct machine_in_argument<database_opener<Machine>> {
   using type = Machine;
 };
 template <class Machine, std::same_as<Machine> Opened>
-runtime::any_typed_machine erase_type(database_opener<Opened> const& database) {
+runtime::any_machine erase_type(database_opener<Opened> const& database) {
   return database.erase();
 }
 
 /// For a machine that this thread uses, without a node.
-inline runtime::any_typed_machine opened_here(runtime::any_typed_machine machine) {
+inline runtime::any_machine opened_here(runtime::any_machine machine) {
   if (machine.disk() == nullptr) return machine;
   runtime::guarded_database& database = runtime::disk_host::of(machine).database;
   database.open();
@@ -125,7 +125,7 @@ inline runtime::any_typed_machine opened_here(runtime::any_typed_machine machine
   return machine;
 }
 /// What a node does for such a machine after each entry.
-inline void finish_entry(runtime::any_typed_machine const& machine) {
+inline void finish_entry(runtime::any_machine const& machine) {
   if (machine.disk() == nullptr) return;
   runtime::guarded_database& database = runtime::disk_host::of(machine).database;
   while (database.migration && !database.has_failed()) {
@@ -140,7 +140,7 @@ inline void finish_entry(runtime::any_typed_machine const& machine) {
 struct machine_subject {
   using response = std::optional<std::vector<std::byte>>;  ///< empty: the query blocks
 
-  std::function<runtime::any_typed_machine(std::string const& directory)> open;
+  std::function<runtime::any_machine(std::string const& directory)> open;
   std::function<sim_call(splitmix64&)> draw;
   std::function<std::string(sim_call const&, response const&)> text;
 

@@ -19,7 +19,7 @@
 #include <vector>
 
 #include "synod/base/abi.hpp"
-#include "synod/runtime/calls/any_typed_machine.hpp"
+#include "synod/runtime/calls/any_machine.hpp"
 #include "synod/runtime/shard/transactions/call_observer.hpp"
 #include "synod/runtime/wire/single_line.hpp"
 #include "synod/service/service_options.hpp"
@@ -28,14 +28,14 @@ namespace synod::inline SYNOD_ABI::runtime::sharding {
 
 class key_check final : public call_observer {
  public:
-  explicit key_check(any_typed_machine const& initial) : initial_(initial), all_(initial) {}
+  explicit key_check(any_machine const& initial) : initial_(initial), all_(initial) {}
 
   /// Throws `service_error`.
   void on_call(keyed_bytes const& one) override {
     history_.push_back(
         {std::string{one.key}, one.type, one.is_query, {one.call.begin(), one.call.end()}});
     std::size_t const last = history_.size() - 1;
-    any_typed_machine& own = by_key_.try_emplace(history_.back().key, initial_).first->second;
+    any_machine& own = by_key_.try_emplace(history_.back().key, initial_).first->second;
     std::vector<std::byte> const alone = run(own, last);
     // The keys of synod's own machines share revisions, versions and IDs by design.
     if (run(all_, last) != alone && !one.type.starts_with("synod::")) {
@@ -58,7 +58,7 @@ class key_check final : public call_observer {
   static std::string text_of(issued_call const& one) {
     return std::string{one.type} + " with the key '" + runtime::single_line(one.key) + "'";
   }
-  std::vector<std::byte> run(any_typed_machine& model, std::size_t place) {
+  std::vector<std::byte> run(any_machine& model, std::size_t place) {
     issued_call const& one = history_[place];
     std::size_t const size = one.is_query ? model.query(one.bytes, response_)
                                           : model.apply(log_index{place + 1}, one.bytes, response_);
@@ -71,7 +71,7 @@ class key_check final : public call_observer {
     std::size_t harmless = 0;
     for (std::size_t harmful = last; harmless + 1 < harmful;) {
       std::size_t const middle = (harmless + harmful) / 2;
-      any_typed_machine model = initial_;
+      any_machine model = initial_;
       for (std::size_t place = 0; place < last; ++place) {
         if (place < middle || history_[place].key == history_[last].key) run(model, place);
       }
@@ -80,9 +80,9 @@ class key_check final : public call_observer {
     return harmless;
   }
 
-  any_typed_machine initial_;
-  any_typed_machine all_;
-  std::map<std::string, any_typed_machine> by_key_;
+  any_machine initial_;
+  any_machine all_;
+  std::map<std::string, any_machine> by_key_;
   std::vector<issued_call> history_;
   std::vector<std::byte> response_ = std::vector<std::byte>(std::size_t{1} << 20);
 };

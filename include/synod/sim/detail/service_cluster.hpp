@@ -95,7 +95,7 @@ class service_cluster {
     tuning.heartbeat = milliseconds(50);
     tuning.keep_entries = sim_.below(10);
     tuning.answer_timeout = milliseconds(500);
-    runtime::any_typed_machine initial =
+    runtime::any_machine initial =
         subject_.open(directory_.subdirectory(std::to_string(one.options.id)));
     if (initial.disk() != nullptr)
       runtime::disk_host::of(initial).on_sync = [&one] { note_sync(one); };
@@ -110,7 +110,7 @@ class service_cluster {
   /// Returns the database, with an empty transaction; null if it is loading or in memory.
   static disk_machine* committed_database(node& one) {
     auto& member = one.process->group.member();
-    runtime::any_typed_machine const& state = member->machine().inner();
+    runtime::any_machine const& state = member->machine().inner();
     if (state.disk() == nullptr || runtime::disk_host::of(state).database.is_loading)
       return nullptr;
     runtime::disk_host::of(state).executor->commit();
@@ -143,7 +143,7 @@ class service_cluster {
     std::string const path = directory_.subdirectory(std::to_string(one.options.id));
     std::filesystem::remove_all(path);
     if (one.synced_checkpoint.empty()) return;
-    runtime::any_typed_machine const reverted =
+    runtime::any_machine const reverted =
         opened_here(subject_.open(directory_.subdirectory(std::to_string(one.options.id))));
     disk_machine& database = runtime::disk_host::of(reverted).database.machine();
     for (auto const& [key, value] : one.synced_records) database.load(key, value);
@@ -255,11 +255,11 @@ class service_cluster {
     if (sim_.is_over()) return;
     if (oracle_.model().disk() != nullptr)
       runtime::disk_host::of(oracle_.model()).database.machine().commit("model");
-    auto const digest = [](runtime::any_typed_machine const& state) {
+    auto const digest = [](runtime::any_machine const& state) {
       return runtime::hash_state(state).digest.value_or(runtime::state_digest{}).saved;
     };
     for (node& one : nodes_) {
-      runtime::any_typed_machine state = one.process->group.state().inner();
+      runtime::any_machine state = one.process->group.state().inner();
       if (committed_database(one) != nullptr) runtime::disk_holder::of(state).replay = nullptr;
       if (digest(state) != digest(oracle_.model()))
         sim_.fail("node " + std::to_string(one.options.id) + " has another state than the model");

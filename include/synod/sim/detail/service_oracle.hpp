@@ -16,7 +16,7 @@
 
 #include "synod/base/abi.hpp"
 #include "synod/machine/sessions.hpp"
-#include "synod/runtime/calls/any_typed_machine.hpp"
+#include "synod/runtime/calls/any_machine.hpp"
 #include "synod/service/outstanding_call.hpp"
 #include "synod/sim/detail/disk_testing.hpp"
 #include "synod/sim/detail/node_disk.hpp"
@@ -27,17 +27,17 @@ namespace synod::inline SYNOD_ABI::detail::node_sim {
 /// A response must be one that the model gave while the call was in flight.
 class service_oracle final : public reply_handler {
  public:
-  using invariant = std::function<std::string(runtime::any_typed_machine const&)>;
+  using invariant = std::function<std::string(runtime::any_machine const&)>;
 
-  service_oracle(world& sim, machine_subject const& subject, runtime::any_typed_machine model,
+  service_oracle(world& sim, machine_subject const& subject, runtime::any_machine model,
                  invariant broken)
       : sim_(sim),
         subject_(subject),
         broken_(std::move(broken)),
-        model_(machine::sessions<runtime::any_typed_machine>::make({}, std::move(model)).value()) {}
+        model_(machine::sessions<runtime::any_machine>::make({}, std::move(model)).value()) {}
 
   log_index applied() const noexcept { return applied_; }
-  runtime::any_typed_machine const& model() const noexcept { return model_.inner(); }
+  runtime::any_machine const& model() const noexcept { return model_.inner(); }
 
   ticket begin(sim_call const& call) {
     open_call& added = open_[++tickets_] = {call, {}};
@@ -104,7 +104,7 @@ class service_oracle final : public reply_handler {
   world& sim_;
   machine_subject const& subject_;
   invariant broken_;
-  machine::sessions<runtime::any_typed_machine> model_;
+  machine::sessions<runtime::any_machine> model_;
   log_index applied_;
   std::vector<std::byte> buffer_ = std::vector<std::byte>(std::size_t{1} << 20);
   std::map<std::uint64_t, open_call> open_;

@@ -16,7 +16,7 @@
 #include "synod/base/abi.hpp"
 #include "synod/consensus/log_protocol.hpp"
 #include "synod/raft/core.hpp"
-#include "synod/runtime/calls/any_typed_machine.hpp"
+#include "synod/runtime/calls/any_machine.hpp"
 #include "synod/runtime/calls/outstanding_calls.hpp"
 #include "synod/runtime/plain/replica_group.hpp"
 #include "synod/service/raft_on_any_log.hpp"
@@ -50,12 +50,12 @@ class service_computer final : public simulated_driver {
 /// Destroying it is a crash.
 class service_process final : private runtime::group_observer {
  public:
-  using group_type = runtime::replica_group<runtime::any_typed_machine, raft::core<raft_on_any_log>,
-                                            simulated_member>;
+  using group_type =
+      runtime::replica_group<runtime::any_machine, raft::core<raft_on_any_log>, simulated_member>;
 
   /// Throws `service_error`.
   service_process(world& sim, service_computer& host, service_options const& options,
-                  service_tuning const& tuning, runtime::any_typed_machine initial)
+                  service_tuning const& tuning, runtime::any_machine initial)
       : group(host, options, tuning, calls, *this), sim_(sim), host_(host), id_(options.id) {
     auto state = group.make_machine(std::move(initial));
     std::string unused;

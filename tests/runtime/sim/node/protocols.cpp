@@ -39,7 +39,7 @@ std::unique_ptr<running_service> start_on_bytes(simulated_driver& host,
 template <class Core, typed_setup (*Make)(service_setup const&)>
 std::unique_ptr<running_service> start(simulated_driver& host, service_setup const& setup) {
   typed_setup made = Make(setup);
-  return std::make_unique<simulated_service<runtime::any_typed_machine, Core>>(
+  return std::make_unique<simulated_service<runtime::any_machine, Core>>(
       host, setup, std::move(made.machine), made.state_of, made.calls);
 }
 

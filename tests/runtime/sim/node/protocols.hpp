@@ -8,7 +8,7 @@
 #include <span>
 #include <vector>
 
-#include "synod/runtime/calls/any_typed_machine.hpp"
+#include "synod/runtime/calls/any_machine.hpp"
 #include "synod/service/detail/erased_machine.hpp"
 #include "tests/runtime/sim/node/service.hpp"
 
@@ -18,8 +18,8 @@ namespace synod::test {
 extern std::array<detail::node_sim::service_kind, 10> const service_kinds;
 
 struct typed_setup {
-  runtime::any_typed_machine machine;
-  detail::node_sim::chain_state (*state_of)(runtime::any_typed_machine const&);
+  runtime::any_machine machine;
+  detail::node_sim::chain_state (*state_of)(runtime::any_machine const&);
   std::span<detail::call_type const> calls;
 };
 

@@ -12,22 +12,22 @@ namespace synod::test {
 namespace {
 
 using namespace detail::node_sim;
-using runtime::any_typed_machine;
+using runtime::any_machine;
 
 chain_state state_of(typed_chain const& machine) { return machine.state(); }
 chain_state state_of(auto const& machine) { return machine.chain.state.state(); }
 
 /// A typed machine cannot refer to its observer.
 template <class Machine>
-class observed final : public any_typed_machine::holder<Machine> {
-  using holder = any_typed_machine::holder<Machine>;
+class observed final : public any_machine::holder<Machine> {
+  using holder = any_machine::holder<Machine>;
 
  public:
   observed(typed_machine<Machine> initial, chain_machine::observer const& on_apply,
            apply_fault& fault)
       : holder(std::move(initial)), on_apply_(on_apply), fault_(fault) {}
 
-  any_typed_machine::base* copy() const override { return new observed(*this); }
+  any_machine::base* copy() const override { return new observed(*this); }
   std::size_t apply(context const& in, std::span<std::byte const> command,
                     std::span<std::byte> out) noexcept override {
     std::uint64_t const before = state_of(this->value.value()).length;
@@ -38,11 +38,10 @@ class observed final : public any_typed_machine::holder<Machine> {
       on_apply_(after);
     return size;
   }
-  result<any_typed_machine> restored(std::span<std::byte const> bytes) const override {
+  result<any_machine> restored(std::span<std::byte const> bytes) const override {
     auto made = this->value.restored(bytes);
     if (!made) return made.error();
-    return any_typed_machine{
-        std::make_unique<observed>(std::move(made).value(), on_apply_, fault_)};
+    return any_machine{std::make_unique<observed>(std::move(made).value(), on_apply_, fault_)};
   }
 
  private:
@@ -52,9 +51,9 @@ class observed final : public any_typed_machine::holder<Machine> {
 
 template <class Machine>
 typed_setup in_memory(service_setup const& setup, Machine initial) {
-  return {any_typed_machine{std::make_unique<observed<Machine>>(
+  return {any_machine{std::make_unique<observed<Machine>>(
               typed_machine<Machine>{std::move(initial)}, *setup.on_apply, setup.database->fault)},
-          [](any_typed_machine const& machine) { return state_of(machine.value<Machine>()); },
+          [](any_machine const& machine) { return state_of(machine.value<Machine>()); },
           detail::call_table<Machine>()};
 }
 
@@ -81,7 +80,7 @@ typed_setup make_on_disk(service_setup const& setup) {
   return {setup.has_older_machine
               ? adopt_database<disk_chain>(setup.database, setup.on_apply, limit).erase()
               : adopt_database<migrated_chain>(setup.database, setup.on_apply, limit).erase(),
-          [](any_typed_machine const& machine) {
+          [](any_machine const& machine) {
             auto& database = runtime::disk_host::of(machine).database;
             return database.is_loading ? chain_state{}
                                        : static_cast<disk_chain&>(database.machine()).state();

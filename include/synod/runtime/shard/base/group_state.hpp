@@ -23,7 +23,7 @@
 #include "synod/service/transaction_types.hpp"
 
 namespace synod::inline SYNOD_ABI::runtime {
-class any_typed_machine;
+class any_machine;
 }  // namespace synod::inline SYNOD_ABI::runtime
 
 namespace synod::inline SYNOD_ABI::runtime::sharding {
@@ -75,7 +75,7 @@ class group_state {
   /// Likewise. See `shard_versions::set_original`.
   virtual void set_original(std::shared_ptr<std::vector<machine_version> const> const&) {}
   /// Null in the metadata group.
-  virtual any_typed_machine const* user() const noexcept { return nullptr; }
+  virtual any_machine const* user() const noexcept { return nullptr; }
   /// Whether this program knows more of the state machine than is in force.
   virtual bool is_upgrading() const { return false; }
   /// Whether the hooks of a prepared call would have to supply members under these versions.

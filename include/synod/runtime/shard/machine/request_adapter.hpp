@@ -60,7 +60,7 @@ byte_string adapted_request(byte_view request, auto const& adapt) {
 }
 
 /// Whether the entries have a call that the shard cannot execute yet. `user` may be null.
-inline bool must_wait(payload entries, any_typed_machine const* user) {
+inline bool must_wait(payload entries, any_machine const* user) {
   if (user == nullptr ||
       SYNOD_MUTANT(shard_fails_calls_without_schema, !replay::awaits_schema(*user), true))
     return false;
@@ -76,10 +76,10 @@ struct proposal_adapter {
   call_catalog known{};
 
   /// `user` is null in the metadata group.
-  byte_string operator()(payload entries, any_typed_machine const* user) {
+  byte_string operator()(payload entries, any_machine const* user) {
     if (user == nullptr) return {};
     if (known.empty()) known = call_catalog{user->types()};
-    call_adapter<any_typed_machine> const each{known, *user, max_call_bytes};
+    call_adapter<any_machine> const each{known, *user, max_call_bytes};
     return adapted_entries(entries,
                            [&](byte_view request) { return adapted_request(request, each); });
   }

@@ -17,7 +17,7 @@
 #include "synod/base/abi.hpp"
 #include "synod/base/mutant.hpp"
 #include "synod/machine/detail/session_history.hpp"
-#include "synod/runtime/calls/any_typed_machine.hpp"
+#include "synod/runtime/calls/any_machine.hpp"
 #include "synod/runtime/shard/base/transaction_messages.hpp"
 #include "synod/runtime/shard/machine/replay/captured_image.hpp"
 #include "synod/runtime/shard/machine/shard_versions.hpp"
@@ -32,7 +32,7 @@ constexpr char const* hook_name(hook_phase phase) noexcept {
                                        : "abort";
 }
 /// Runs the user's hook for an encoded command. `prepare` responds as `apply` does.
-using hook_runner = std::size_t (*)(any_typed_machine&, hook_phase, context const&, transaction,
+using hook_runner = std::size_t (*)(any_machine&, hook_phase, context const&, transaction,
                                     byte_view command, std::span<std::byte> out) noexcept;
 
 struct shard_image {
@@ -57,7 +57,7 @@ struct staged_image {
     bool is_prepared = false;  ///< a transaction is loading it, so it cannot be dropped
   };
   details about;
-  any_typed_machine user;
+  any_machine user;
 };
 struct shard_config {
   group_id shard = 0;
@@ -101,7 +101,7 @@ class load_wait_scope final : detail::wake_sink {
 
 class shard_machine {
  public:
-  shard_machine(shard_config const& config, any_typed_machine user, shard_machine_data data = {},
+  shard_machine(shard_config const& config, any_machine user, shard_machine_data data = {},
                 std::optional<staged_image> staged = {})
       : config_(config),
         user_(std::move(user)),
@@ -109,7 +109,7 @@ class shard_machine {
         staged_(std::move(staged)) {}
 
   shard_config const& config() const noexcept { return config_; }
-  any_typed_machine const& user() const noexcept { return user_; }
+  any_machine const& user() const noexcept { return user_; }
   shard_machine_data const& data() const noexcept { return data_; }
   std::optional<staged_image> const& staged() const noexcept { return staged_; }
   image_header header_at(context const& in) const {
@@ -132,7 +132,7 @@ class shard_machine {
     config_.versions.set_original(std::move(original));
     config_.versions.assume_original(user_);
   }
-  result<any_typed_machine> restored_user(byte_view saved) const {
+  result<any_machine> restored_user(byte_view saved) const {
     auto user = user_.restored(saved);
     if (user) config_.versions.assume_original(*user);
     return user;
@@ -426,7 +426,7 @@ class shard_machine {
   }
 
   shard_config config_;
-  any_typed_machine user_;
+  any_machine user_;
   shard_machine_data data_;
   std::optional<staged_image> staged_;
   std::uint64_t loaded_era_ = 0;

@@ -143,7 +143,7 @@ class shard_state : public group_state {
   void set_original(std::shared_ptr<machine_versions const> const& original) override {
     machine_.set_original(original);
   }
-  any_typed_machine const* user() const noexcept override { return &machine_.user(); }
+  any_machine const* user() const noexcept override { return &machine_.user(); }
   bool is_upgrading() const override { return config().versions.is_upgrading(machine_.user()); }
   bool has_call_without_members_of(machine_versions const& next) const override {
     for (auto const& [id, record] : table_.open) {

@@ -17,7 +17,7 @@
 
 #include "synod/base/abi.hpp"
 #include "synod/base/mutant.hpp"
-#include "synod/runtime/calls/any_typed_machine.hpp"
+#include "synod/runtime/calls/any_machine.hpp"
 #include "synod/runtime/calls/call_adapter.hpp"
 #include "synod/runtime/shard/base/machine_program.hpp"
 #include "synod/runtime/shard/base/transaction_messages.hpp"
@@ -45,12 +45,12 @@ class shard_versions {
     original_ = std::move(original);
   }
   /// For every state that is created or restored.
-  void assume_original(any_typed_machine& user) const {
+  void assume_original(any_machine& user) const {
     if (SYNOD_MUTANT(shard_acts_by_own_version, original_ && !user.has_agreed(), false))
       execute(user, announcement(assumed, *original_, true));
   }
 
-  static bool is_logged(any_typed_machine const& user) noexcept {
+  static bool is_logged(any_machine const& user) noexcept {
     return user.has_agreed() && !is_assumed(user);
   }
   /// Puts `versions` in force if it `raises`. Otherwise only its retired calls count.
@@ -68,7 +68,7 @@ class shard_versions {
   }
 
   /// For the calls of transactions, which do not pass through `typed_machine::apply`.
-  call_state state_of(any_typed_machine const& user, byte_view call) const noexcept {
+  call_state state_of(any_machine const& user, byte_view call) const noexcept {
     auto const number = decode_prefix<detail::call_number>(call);
     if (!number || !user.has_agreed()) return call_state::in_force;
     agreed_version const& agreed = user.agreed(number->first / detail::numbers_per_list);
@@ -89,7 +89,7 @@ class shard_versions {
   /// Makes `call` refer to the result, if it has unused members that some replica lacks. The
   /// version may have risen since it was prepared, so further members count only as far as they are
   /// valid.
-  byte_string keep_agreed_members(any_typed_machine const& user, byte_view& call) const {
+  byte_string keep_agreed_members(any_machine const& user, byte_view& call) const {
     detail::type_view const type = user.has_agreed() ? agreed_type(user, call) : own_type(call);
     byte_string kept;
     for (std::size_t count = type.children() + 1;
@@ -105,7 +105,7 @@ class shard_versions {
     return kept;
   }
   /// Whether the call has the types that are in force, although this program cannot decode it.
-  bool is_undecodable(any_typed_machine const& user, byte_view call) const {
+  bool is_undecodable(any_machine const& user, byte_view call) const {
     detail::type_view const type = user.has_agreed() ? agreed_type(user, call) : own_type(call);
     return type && !has_retired(call) &&
            detail::scan_call(call.subspan(sizeof(detail::call_number)), type) &&
@@ -118,7 +118,7 @@ class shard_versions {
     return head.get(call.subspan(sizeof(detail::call_number))) && head.count < type.children();
   }
   /// Of the response of `prepare`, as far as all replicas know it.
-  static std::size_t vote_members(any_typed_machine const& user, byte_view call) noexcept {
+  static std::size_t vote_members(any_machine const& user, byte_view call) noexcept {
     detail::type_view const type = agreed_type(user, call, detail::call_role::vote);
     return type.kind() != detail::type_kind::any ? type.children() : detail::all_members;
   }
@@ -129,7 +129,7 @@ class shard_versions {
   }
 
   /// Whether this program has a call, a member or a `version` that is not in force.
-  bool is_upgrading(any_typed_machine const& user) const {
+  bool is_upgrading(any_machine const& user) const {
     if (!user.has_agreed()) return false;
     machine_versions current = in_force(user);
     for (std::size_t n = 0; n < current.size(); ++n) {
@@ -140,11 +140,11 @@ class shard_versions {
   }
 
   /// Whether all replicas of the shard with the state `current` can read `image`.
-  bool admits(any_typed_machine const& image, any_typed_machine const& current) const {
+  bool admits(any_machine const& image, any_machine const& current) const {
     return !is_logged(image) || extends(in_force(current), in_force(image));
   }
   /// A backup replaces the state, but not the version.
-  void carry_over(any_typed_machine const& current, any_typed_machine& image) const {
+  void carry_over(any_machine const& current, any_machine& image) const {
     if (!detail::has_history_rules || (!is_logged(current) && !is_logged(image))) return;
     execute(image, announcement(all_nodes, in_force(current), true));
     if (!is_logged(current)) return;
@@ -155,7 +155,7 @@ class shard_versions {
   }
 
   /// Grows whenever the machine or a part gets a higher `version` through the log.
-  static std::size_t logged_rules(any_typed_machine const& user) noexcept {
+  static std::size_t logged_rules(any_machine const& user) noexcept {
     std::size_t sum = 0;
     for (std::size_t n = 0; is_logged(user) && n < lists_of(user); ++n)
       sum += user.agreed(n).in_force.rules;
@@ -163,7 +163,7 @@ class shard_versions {
   }
 
   /// As `user.save`, without a version that is only assumed.
-  static void save(any_typed_machine const& user, byte_string& out) {
+  static void save(any_machine const& user, byte_string& out) {
     auto const start = static_cast<std::ptrdiff_t>(out.size());
     user.save(out);
     if (!is_assumed(user)) return;
@@ -172,7 +172,7 @@ class shard_versions {
     auto const end = start + static_cast<std::ptrdiff_t>(encoded_size(user.agreed()));
     out.erase(std::copy(none.begin(), none.end(), out.begin() + start), out.begin() + end);
   }
-  static void write_to(any_typed_machine const& user, detail::chunk_writer& to) {
+  static void write_to(any_machine const& user, detail::chunk_writer& to) {
     if (!is_assumed(user)) return user.write_to(to);
     to.copy(to_bytes(agreed_version{}));
     std::size_t skip = encoded_size(user.agreed());
@@ -190,7 +190,7 @@ class shard_versions {
     user.write_to(whole);
     whole.flush();
   }
-  static std::uint64_t saved_size(any_typed_machine const& user) {
+  static std::uint64_t saved_size(any_machine const& user) {
     if (!is_assumed(user)) return user.saved_size();
     return user.saved_size() + encoded_size(agreed_version{}) - encoded_size(user.agreed()) -
            part_version_bytes(user);
@@ -200,7 +200,7 @@ class shard_versions {
   static constexpr node_id assumed{2};
 
   static detail::type_view agreed_type(
-      any_typed_machine const& user, byte_view call,
+      any_machine const& user, byte_view call,
       detail::call_role role = detail::call_role::request) noexcept {
     std::size_t const number = detail::number_of_call(call);
     return detail::type_of_call(
@@ -216,24 +216,24 @@ class shard_versions {
     return detail::type_of_call(detail::schema_of(versions[list]),
                                 detail::number_of_call(call) % detail::numbers_per_list);
   }
-  static bool is_assumed(any_typed_machine const& user) noexcept {
+  static bool is_assumed(any_machine const& user) noexcept {
     return user.has_agreed() && user.agreed().heard.front().node == assumed;
   }
-  static std::size_t lists_of(any_typed_machine const& user) noexcept {
+  static std::size_t lists_of(any_machine const& user) noexcept {
     std::size_t count = 0;
     while (!user.agreed(count).heard.empty()) ++count;
     return count;
   }
   /// They follow the state, whereas the machine's own version precedes it.
-  static std::size_t part_version_bytes(any_typed_machine const& user) {
+  static std::size_t part_version_bytes(any_machine const& user) {
     std::size_t sum = 0;
     for (std::size_t n = 1; n < lists_of(user); ++n) sum += encoded_size(user.agreed(n));
     return sum;
   }
-  static void execute(any_typed_machine& user, byte_view entry) noexcept {
+  static void execute(any_machine& user, byte_view entry) noexcept {
     user.apply(context{}, entry, {});
   }
-  machine_versions in_force(any_typed_machine const& user) const {
+  machine_versions in_force(any_machine const& user) const {
     if (!user.has_agreed()) return *known_;
     machine_versions all;
     for (std::size_t n = 0; n < lists_of(user); ++n) all.push_back(user.agreed(n).in_force);

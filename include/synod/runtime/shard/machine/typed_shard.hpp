@@ -34,8 +34,8 @@ class hook_dispatch<Machine, calls<Calls...>> {
       .allowed_when_full = detail::is_allowed_when_full<Calls>(),
       .is_administrative = detail::is_administrative<Calls>}...};
 
-  static std::size_t run(any_typed_machine& held, hook_phase phase, context const& in,
-                         transaction id, byte_view command, std::span<std::byte> out) noexcept {
+  static std::size_t run(any_machine& held, hook_phase phase, context const& in, transaction id,
+                         byte_view command, std::span<std::byte> out) noexcept {
     context versioned = in;
     versioned.version =
         held.has_agreed() ? held.agreed().in_force.rules : detail::declared_version<Machine>;
@@ -112,7 +112,7 @@ class hook_dispatch<Machine, calls<Calls...>> {
 /// Every shard starts as a copy of `initial`.
 template <class Machine>
 state_factory shard_factory(Machine initial = {}, transaction_limits const& limits = {}) {
-  return [user = any_typed_machine{typed_machine<Machine>{std::move(initial)}}, limits,
+  return [user = any_machine{typed_machine<Machine>{std::move(initial)}}, limits,
           versions = shard_versions{typed_machine<Machine>::known_versions()}](
              group_id shard, std::uint32_t shards) -> std::unique_ptr<group_state> {
     // Lease IDs derive from index and time, which shards with the same leader may have in common.

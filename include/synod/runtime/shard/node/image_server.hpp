@@ -102,8 +102,8 @@ class image_server {
     return static_cast<shard_state const&>(state.state()).contents();
   }
   /// Without the transactions that a partial backup has passed. `copy` keeps the result alive.
-  static any_typed_machine const& settled(group_machine const& state,
-                                          std::optional<shard_machine>& copy) {
+  static any_machine const& settled(group_machine const& state,
+                                    std::optional<shard_machine>& copy) {
     for (auto const& [id, open] :
          static_cast<shard_state const&>(state.state()).transactions().open) {
       if (SYNOD_MUTANT(backup_keeps_prepared_effects, open.prepared.empty(), true)) continue;

@@ -21,7 +21,7 @@ class version_proposer {
   /// service that was never upgraded; otherwise a leader compares the layouts of all calls.
   void advance(auto& group, version_goal const& goal, instant now) {
     if (!group.leads() || group.state().user() == nullptr) return;
-    any_typed_machine const& user = *group.state().user();
+    any_machine const& user = *group.state().user();
     group_sessions const& state = group.replica().machine();
     if (!is_due(user, goal) || !state.has_protocol() ||
         group_sessions::history_access::awaits_initial_state(state) ||
@@ -41,7 +41,7 @@ class version_proposer {
   }
 
  private:
-  static bool is_due(any_typed_machine const& user, version_goal const& goal) noexcept {
+  static bool is_due(any_machine const& user, version_goal const& goal) noexcept {
     if (!shard_versions::is_logged(user)) return !goal.is_original;
     bool differs = false;
     for (std::size_t n = 0; n < goal.required.size(); ++n) {
@@ -59,7 +59,7 @@ class version_proposer {
     return goal.offered[list].calls[call].is_retired ||
            (!goal.has_met_all && agreed.is_retired(call));
   }
-  static machine_versions offered(any_typed_machine const& user, version_goal const& goal) {
+  static machine_versions offered(any_machine const& user, version_goal const& goal) {
     machine_versions all = goal.offered;
     for (std::size_t n = 0; n < all.size(); ++n) {
       for (std::size_t call = 0; call < all[n].calls.size(); ++call)

@@ -9,14 +9,14 @@
 #include <span>
 
 #include "synod/base/abi.hpp"
-#include "synod/runtime/calls/any_typed_machine.hpp"
+#include "synod/runtime/calls/any_machine.hpp"
 #include "synod/runtime/shard/base/transaction_messages.hpp"
 #include "synod/runtime/shard/machine/shard_versions.hpp"
 
 namespace synod::inline SYNOD_ABI::runtime::sharding::replay {
 
 /// `call` is the image's number, for which `new_image` returns the buffer. Responds with the size.
-std::size_t capture(any_typed_machine const& user, image_header const& header, byte_view call,
+std::size_t capture(any_machine const& user, image_header const& header, byte_view call,
                     std::uint64_t max_bytes, auto const& new_image, std::span<std::byte> out) {
   auto const image = decode<std::uint64_t>(call);
   if (!image) return write_status(call_status::invalid_argument, out);

@@ -7,14 +7,14 @@
 #include "synod/base/abi.hpp"
 #include "synod/machine/agreed_version.hpp"
 #include "synod/machine/detail/call_encoding.hpp"
-#include "synod/runtime/calls/any_typed_machine.hpp"
+#include "synod/runtime/calls/any_machine.hpp"
 #include "synod/runtime/shard/base/ids.hpp"
 
 namespace synod::inline SYNOD_ABI::runtime::sharding::replay {
 
 /// Whether the shard still executes only trimmed calls, which no program sends. Its leader then
 /// accepts no call until it has logged a version with a schema.
-inline bool awaits_schema(any_typed_machine const& user) noexcept {
+inline bool awaits_schema(any_machine const& user) noexcept {
   return user.has_agreed() && !detail::schema_of(user.agreed().in_force);
 }
 

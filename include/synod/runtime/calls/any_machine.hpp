@@ -58,21 +58,20 @@ bool complete_call([[maybe_unused]] std::span<std::byte const> bytes,
 }
 
 /// Holds a `typed_machine`, and does what that does. Of an empty one nothing may be asked.
-class any_typed_machine {
+class any_machine {
  public:
   struct base;
   template <class Machine>
   struct holder;
 
-  explicit any_typed_machine(std::unique_ptr<base> held) noexcept : held_(std::move(held)) {}
-  any_typed_machine() = default;
+  explicit any_machine(std::unique_ptr<base> held) noexcept : held_(std::move(held)) {}
+  any_machine() = default;
   template <class Machine>
-  explicit any_typed_machine(typed_machine<Machine> value)
+  explicit any_machine(typed_machine<Machine> value)
       : held_(new holder<Machine>(std::move(value))) {}
-  any_typed_machine(any_typed_machine const& other)
-      : held_(other.held_ ? other.held_->copy() : nullptr) {}
-  any_typed_machine(any_typed_machine&&) = default;
-  any_typed_machine& operator=(any_typed_machine other) noexcept {
+  any_machine(any_machine const& other) : held_(other.held_ ? other.held_->copy() : nullptr) {}
+  any_machine(any_machine&&) = default;
+  any_machine& operator=(any_machine other) noexcept {
     held_.swap(other.held_);
     return *this;
   }
@@ -102,9 +101,7 @@ class any_typed_machine {
   std::uint64_t synod_memory_overhead() const noexcept { return held_->overhead(); }
   /// Whether the machine offers a frozen view. If not, `freeze` copies the whole state.
   bool can_freeze() const noexcept { return held_->can_freeze(); }
-  auto freeze() const {
-    return detail::frozen_copy<any_typed_machine>{any_typed_machine{held_->frozen()}};
-  }
+  auto freeze() const { return detail::frozen_copy<any_machine>{any_machine{held_->frozen()}}; }
 
   base& held() const noexcept { return *held_; }
   /// Null unless the machine is a `disk_machine`.
@@ -120,7 +117,7 @@ class any_typed_machine {
   }
   detail::program_types types() const noexcept { return held_->types(); }
   void report(detail::status_report& to) const { held_->report(to); }
-  result<any_typed_machine> restored(std::span<std::byte const> bytes) const {
+  result<any_machine> restored(std::span<std::byte const> bytes) const {
     // See `disk_trailer`. The bytes may be released as they are read.
     std::size_t const end = bytes.size();
     bool const is_from_disk = end >= 4 && bytes[end - 4] == std::byte{'D'} &&
@@ -144,7 +141,7 @@ class any_typed_machine {
   }
 
   /// Equal states save equal bytes.
-  friend bool operator==(any_typed_machine const& a, any_typed_machine const& b) {
+  friend bool operator==(any_machine const& a, any_machine const& b) {
     std::vector<std::byte> of_a;
     std::vector<std::byte> of_b;
     if (a.held_) a.save(of_a);
@@ -178,7 +175,7 @@ class any_typed_machine {
     virtual bool saves_within(std::uint64_t) const noexcept = 0;
     virtual std::uint64_t overhead() const noexcept = 0;
     virtual bool can_freeze() const noexcept = 0;
-    virtual result<any_typed_machine> restored(std::span<std::byte const>) const = 0;
+    virtual result<any_machine> restored(std::span<std::byte const>) const = 0;
     virtual agreed_version const& agreed(std::size_t) const noexcept = 0;
     virtual std::vector<machine_version> known_versions() const = 0;
     virtual std::vector<std::byte> announcement(node_id, std::vector<node_id>) const = 0;
@@ -193,14 +190,14 @@ class any_typed_machine {
 namespace synod::inline SYNOD_ABI::detail {
 
 template <>
-inline constexpr bool reads_snapshot_once<runtime::any_typed_machine> = true;
+inline constexpr bool reads_snapshot_once<runtime::any_machine> = true;
 
 }  // namespace synod::inline SYNOD_ABI::detail
 
 namespace synod::inline SYNOD_ABI::runtime {
 
 template <class Machine>
-struct any_typed_machine::holder : base {
+struct any_machine::holder : base {
   explicit holder(typed_machine<Machine> from) : value(std::move(from)) {}
 
   base* copy() const override { return new holder(value); }
@@ -264,10 +261,10 @@ struct any_typed_machine::holder : base {
     return value.saves_within(budget);
   }
   bool can_freeze() const noexcept override { return detail::offers_frozen_copy<Machine>; }
-  result<any_typed_machine> restored(std::span<std::byte const> bytes) const override {
+  result<any_machine> restored(std::span<std::byte const> bytes) const override {
     auto made = value.restored(bytes);
     if (!made) return made.error();
-    return any_typed_machine{std::move(made).value()};
+    return any_machine{std::move(made).value()};
   }
   agreed_version const& agreed(std::size_t n) const noexcept override { return value.agreed(n); }
   std::vector<machine_version> known_versions() const override { return value.known_versions(); }
@@ -283,14 +280,14 @@ struct any_typed_machine::holder : base {
 namespace synod::inline SYNOD_ABI::detail {
 
 template <class Machine>
-runtime::any_typed_machine erase_type(std::type_identity_t<Machine>&& initial) {
+runtime::any_machine erase_type(std::type_identity_t<Machine>&& initial) {
   if constexpr (!detail::has_right_hooks<Machine>) {
     static_assert(sizeof(detail::service_report<Machine>) != 0);
     return {};
   } else if constexpr (detail::is_disk_machine<Machine>) {
     return typed_machine<Machine>::erase(std::move(initial));
   } else {
-    return runtime::any_typed_machine{typed_machine<Machine>{std::move(initial)}};
+    return runtime::any_machine{typed_machine<Machine>{std::move(initial)}};
   }
 }
 
