@@ -467,6 +467,7 @@ set(SYNOD_HEADERS
   synod/machine/detail/typed_checks.hpp
   synod/machine/detail/byte_machine_hooks.hpp
   synod/machine/detail/disk_machine_hooks.hpp
+  synod/machine/detail/machine_features.hpp
   synod/machine/detail/machine_hooks.hpp
   synod/reflect/encoding_budget.hpp
   synod/replica/log_retention.hpp

@@ -37,7 +37,7 @@ void connection::allow_long_response(request& r, bool in_log) {
   if (is_read) make_long_read(r.what, limits, r.protocol);
   held_ += r.what.command.size();
   r.expects_long_response.reset();
-  r.expects_long_response = all_.behind()->state().inner().mailbox().expect(
+  r.expects_long_response = all_.behind().keys().mailbox().expect(
       r.what.batch_id,
       [this, &r](std::string response) { on_long_response(r, std::move(response)); });
 }

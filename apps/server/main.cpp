@@ -112,7 +112,7 @@ void serve(server_options const& options, node_process& process) {
   if (!options.mixes_platforms) tuning.platform = script_platform();
   tuning.more_metrics = [&] {
     synod::detail::metrics_writer own;
-    own.add("keys", "Number of keys.", behind->state().inner().size());
+    own.add("keys", "Number of keys.", behind.keys().size());
     own.add("resp_clients", "Client connections.", all.connected());
     own.add("resp_client_rejections_total", "Connections rejected at --max-clients.",
             all.counts().rejected);
@@ -127,8 +127,7 @@ void serve(server_options const& options, node_process& process) {
   behind.service = &service->node();
   out.info(text_of("life ", behind->log().current_life().value, ": log up to ",
                    behind.figures().last_index, ", applied ",
-                   behind->current_metrics().applied.value, ", keys ",
-                   behind->state().inner().size()));
+                   behind->current_metrics().applied.value, ", keys ", behind.keys().size()));
 
   all.serve(std::move(acceptors), behind,
             [&](synod::service_error const* why) { process.end(why); });

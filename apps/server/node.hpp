@@ -9,6 +9,7 @@
 #include "apps/daemon/log_figures.hpp"
 #include "apps/server/redis_machine.hpp"
 #include "synod/adapters/asio/service_node.hpp"
+#include "synod/runtime/calls/any_machine.hpp"
 
 namespace synod_server {
 
@@ -21,10 +22,14 @@ struct node {
   std::string protocol;    ///< raft, paxos or zab
   std::string clients_at;  ///< where it listens for them
   std::function<log_figures()> figures = {};
-  synod::adapters::service_node<redis_machine>* service = nullptr;
+  synod::adapters::service_node<synod::runtime::any_machine>* service = nullptr;
   std::string backup_dir = {};  ///< empty: SYNOD BACKUP is disabled
 
   auto* operator->() const noexcept { return service; }
+  /// Valid until the node's next turn.
+  redis_machine const& keys() const noexcept {
+    return service->state().inner().value<redis_machine>();
+  }
 };
 
 }  // namespace synod_server

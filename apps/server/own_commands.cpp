@@ -82,7 +82,7 @@ std::string status_text(clients const& all) {
   add_line(text, "batches", now.counters.batches);
   add_line(text, "syncs", disk.syncs);
   add_line(text, "rocksdb_memory", disk.rocksdb_memory);
-  add_line(text, "keys", behind->state().inner().size());
+  add_line(text, "keys", behind.keys().size());
   add_line(text, "sessions", behind->state().open_sessions());
   add_line(text, "replicated_ms", behind->state().now().ns / 1'000'000);
   add_line(text, "connections", all.connected());
@@ -121,9 +121,9 @@ void info_clients(std::string& text, clients& all) {
 void info_memory(std::string& text, clients const& all) {
   add_line(text, "used_memory_rss", resident_bytes());
   add_line(text, "rocksdb_memory", all.behind().figures().rocksdb_memory);
-  add_line(text, "number_of_cached_scripts", all.behind()->state().inner().cached_scripts());
-  add_line(text, "watched_keys", all.behind()->state().inner().watched_keys());
-  add_line(text, "keys_memory", all.behind()->state().inner().bytes());
+  add_line(text, "number_of_cached_scripts", all.behind().keys().cached_scripts());
+  add_line(text, "watched_keys", all.behind().keys().watched_keys());
+  add_line(text, "keys_memory", all.behind().keys().bytes());
   add_line(text, "client_memory", all.memory());
 }
 void info_stats(std::string& text, clients& all) {
@@ -136,7 +136,7 @@ void info_stats(std::string& text, clients& all) {
   add_line(text, "unknown_outcomes", counts.unanswered);
 }
 void info_keyspace(std::string& text, clients const& all) {
-  std::size_t const keys = all.behind()->state().inner().size();
+  std::size_t const keys = all.behind().keys().size();
   if (keys != 0) add_line(text, "db0", text_of("keys=", keys));
 }
 

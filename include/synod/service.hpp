@@ -96,10 +96,9 @@ class basic_service : protected adapters::running_host {
   static auto starts(service_options const& options, service_tuning const& tuning,
                      Machine&& initial) {
 #if defined(SYNOD_LINKS_LIBRARY)
-    if constexpr (!std::same_as<Machine, runtime::any_machine> ||
-                  !std::same_as<Core, raft::core<raft_on_any_log>>) {
+    if constexpr (!std::same_as<Core, raft::core<raft_on_any_log>>) {
       static_assert(detail::is_complete<adapters::service_host<Machine, Core>>,
-                    "service: for another protocol or a byte-level state machine, include "
+                    "service: for another protocol, include "
                     "synod/adapters/asio/service_host.hpp");
     }
 #endif
@@ -182,19 +181,20 @@ class service : public basic_service<runtime::any_machine>, public replicated<Ma
 /// The same of a machine that works on bytes (machine/state_machine.hpp), such as `machine::kv`.
 /// Its calls are `byte_command` and `byte_question`; it has no versions.
 template <queryable Machine, class Core>
-class service<Machine, Core> : public basic_service<Machine>, public replicated<byte_machine> {
+class service<Machine, Core> : public basic_service<runtime::any_machine>,
+                               public replicated<byte_machine> {
   static_assert(sizeof(typename detail::byte_machine_finding<Machine>::report) != 0);
-
-  using base = basic_service<Machine>;
 
  public:
   explicit service(service_options const& options, Machine initial = {},
                    service_tuning const& tuning = {})
-      : base(base::template starts<byte_machine, Core>(options, tuning, std::move(initial))),
+      : basic_service(starts<byte_machine, Core>(options, tuning,
+                                                 detail::erase_type<Machine>(std::move(initial)))),
         replicated(this->host()) {}
   service(boost::asio::io_context& loop, service_options const& options, Machine initial = {},
           service_tuning const& tuning = {})
-      : base(loop, base::template starts<byte_machine, Core>(options, tuning, std::move(initial))),
+      : basic_service(loop, starts<byte_machine, Core>(
+                                options, tuning, detail::erase_type<Machine>(std::move(initial)))),
         replicated(this->host()) {}
 
   /// As of a typed machine's service.

@@ -17,6 +17,7 @@
 #include "synod/machine/detail/kv_scan.hpp"
 #include "synod/machine/detail/kv_snapshot.hpp"
 #include "synod/machine/detail/kv_table.hpp"
+#include "synod/machine/detail/machine_features.hpp"
 #include "synod/machine/glob.hpp"
 #include "synod/machine/kv_commands.hpp"
 #include "synod/machine/kv_limits.hpp"

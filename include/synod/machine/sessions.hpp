@@ -3,7 +3,6 @@
 // arrives (client sessions: Raft, section 8; Ongaro's dissertation, section 6.3).
 #pragma once
 
-#include <array>
 #include <utility>
 
 #include "synod/base/compiler.hpp"
@@ -172,6 +171,10 @@ class sessions {
                              : verb == session_verb::direct ? direct_head
                                                             : entry.size();
     return head < entry.size() ? synod::detail::call_kind(inner_, entry.subspan(head)) : 0;
+  }
+  /// For synod's replicas and nodes.
+  synod::detail::machine_features const& synod_features() const noexcept {
+    return synod::detail::features_of(inner_);
   }
   Inner const& inner() const& noexcept { return inner_; }
   Inner inner() const&& { return inner_; }
@@ -450,26 +453,14 @@ class sessions {
                           std::span<std::byte> out) noexcept {
     progress_.is_unused = false;
     if constexpr (applies_in_context<Inner>) {
-      return history_access::apply_in_scope(*this, in, command, out);
-    } else {
-      return inner_.apply(in.index, command, out);
+      if (synod_features().takes_context)
+        return history_access::apply_in_scope(*this, in, command, out);
     }
+    return inner_.apply(in.index, command, out);
   }
 
-  // In the words of the machine inside, and at the index of the command that says so.
-  void tell_inner([[maybe_unused]] log_index index) noexcept {
-    if constexpr (requires { inner_.expire(now_, index); }) {
-      synod::detail::has_history_rules = history_access::follows_todays_rules(*this);
-      inner_.expire(now_, index);
-      synod::detail::has_history_rules = false;
-    } else if constexpr (expires<Inner>) {
-      inner_.expire(now_);
-    } else {
-      std::array<std::byte, 64> command;
-      std::size_t const size = Inner::advance(now_, command);
-      SYNOD_EXPECTS(size <= command.size(), "sessions: an `advance` of more than 64 bytes");
-      inner_.apply(index, std::span{command}.first(size), {});
-    }
+  void tell_inner(log_index index) noexcept {
+    detail::advance_time(inner_, now_, index, history_access::follows_todays_rules(*this));
   }
 
   session& add(log_index id, duration timeout) {

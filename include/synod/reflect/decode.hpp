@@ -64,10 +64,6 @@ struct shrinking_input {
   std::byte const* (*release)(shrinking_input&, std::byte const* first, std::byte const* end);
 };
 SYNOD_SHARED inline thread_local shrinking_input* current_input = nullptr;
-// Whether `Machine::restored` may get such bytes: it never looks back at what a reader has
-// released.
-template <class Machine>
-inline constexpr bool reads_snapshot_once = false;
 
 class byte_reader {
  public:

@@ -47,7 +47,8 @@ class applier {
  public:
   using snapshot_info = basic_snapshot_info<member_capacity_of<Store>>;
 
-  /// True if both the store and the machine support snapshots.
+  /// True if both the store and the machine's type support snapshots. A type-erased machine may
+  /// still lack them: then none is taken or restored, and the log is never compacted.
   static constexpr bool takes_snapshots = snapshot_store<Store> && saveable<Machine>;
 
   applier(Machine initial, replica_options const& o)
@@ -74,7 +75,8 @@ class applier {
     if constexpr (detail::keeps_history<Machine> && takes_snapshots) {
       auto const& history = Machine::history_access::of(machine_);
       return SYNOD_MUTANT(recovery_serves_unsaved_state, history.era_floor != 0, false) &&
-             history.initial_hash == 0 && logs_history_ && store.base().index == log_index{};
+             history.initial_hash == 0 && logs_history_ && store.base().index == log_index{} &&
+             is_saveable();
     }
     return false;
   }
@@ -90,7 +92,7 @@ class applier {
       log_index const first = next(applied_);
       std::optional<entry_run> stored = store.run_at(first);
       if constexpr (takes_snapshots) {
-        if (!stored) {
+        if (!stored && is_saveable()) {
           if (snapshot_to_restore(store)) return {};
           if (error const bad = install(store, tell, observer); bad.code != errc::ok) return bad;
           continue;
@@ -129,7 +131,7 @@ class applier {
     requires takes_snapshots
   {
     auto const nobody = [](requester const&, answer const&) {};
-    if (!store.snapshot()) return {};
+    if (!is_saveable() || !store.snapshot()) return {};
     error const bad = install(store, nobody, observer);
     installed_ = 0;  // a restore at start does not count as an install
     return bad;
@@ -150,7 +152,7 @@ class applier {
     if (hold_.keeps_snapshot || awaits_initial_state()) return false;
     bool const is_needed = snapshots_.at() < last_unrepeatable() && !snapshots_.in_progress();
     return (is_needed || snapshots_.due(applied_, sending && !has_hold_)) &&
-           applied_ >= store.base().index;
+           applied_ >= store.base().index && is_saveable();
   }
   /// Whether the machine is small enough to be saved in the replica's thread. A `freezable` machine
   /// is cheap to save in another thread, so its size estimate also includes the commands applied
@@ -159,7 +161,8 @@ class applier {
     requires takes_snapshots
   {
     if (in_place_bytes_ == ~std::uint64_t{0}) return true;
-    return snapshots_.bytes() + (freezable<Machine> ? snapshots_.since() : 0) <= in_place_bytes_ &&
+    bool const is_freezable = detail::features_of(machine_).is_freezable;
+    return snapshots_.bytes() + (is_freezable ? snapshots_.since() : 0) <= in_place_bytes_ &&
            SYNOD_MUTANT(growth_is_saved_in_place,
                         detail::saves_within(machine_, in_place_bytes_, true), true);
   }
@@ -170,7 +173,7 @@ class applier {
   {
     compact(store);
     if (snapshots_.in_progress() || (applied_ == snapshots_.at() && !has_failed_)) return false;
-    if (awaits_initial_state()) return false;
+    if (!is_saveable() || awaits_initial_state()) return false;
     if (applied_ < store.base().index) return false;  // a snapshot waits to be installed
     has_failed_ = false;
     snapshots_.began(info_of(applied_, store));
@@ -230,7 +233,7 @@ class applier {
   {
     if (applied_ >= store.base().index || store.run_at(next(applied_))) return std::nullopt;
     std::optional<snapshot_info> const whole = store.snapshot();
-    if (!whole || in_place_bytes_ == ~std::uint64_t{0}) return std::nullopt;
+    if (!whole || !is_saveable() || in_place_bytes_ == ~std::uint64_t{0}) return std::nullopt;
     bool const is_small =
         whole->bytes <= in_place_bytes_ && detail::saves_within(machine_, in_place_bytes_, true);
     return is_small ? std::nullopt : whole;
@@ -264,6 +267,8 @@ class applier {
   std::uint64_t catch_ups_abandoned() const noexcept { return abandoned_; }
 
  private:
+  bool is_saveable() const noexcept { return detail::features_of(machine_).is_saveable; }
+
   /// Replicas in one thread can share a buffer, which their machines provide.
   static auto make_buffer([[maybe_unused]] Machine const& initial,
                           [[maybe_unused]] replica_options const& o) {
@@ -292,7 +297,7 @@ class applier {
     requires takes_snapshots
   {
     log_index const last = last_unrepeatable();
-    if (last == log_index{} || last <= store.base().index) return;
+    if (last == log_index{} || last <= store.base().index || !is_saveable()) return;
     std::optional<snapshot_info> const newest = store.snapshot();
     if (newest && last <= newest->at.index) store.compact(last);
   }

@@ -18,6 +18,7 @@
 #include "synod/base/mutant.hpp"
 #include "synod/base/result.hpp"
 #include "synod/consensus/log.hpp"
+#include "synod/machine/detail/machine_features.hpp"
 #include "synod/machine/state_machine.hpp"
 #include "synod/reflect/frame_bytes.hpp"
 #include "synod/replica/options.hpp"
@@ -79,9 +80,9 @@ namespace detail {
 template <class Machine>
 bool saves_within(Machine const& machine, std::uint64_t budget, bool fallback) noexcept {
   if constexpr (requires { machine.saves_within(budget); }) {
-    return machine.saves_within(budget);
+    if (detail::features_of(machine).measures_itself) return machine.saves_within(budget);
   } else if constexpr (requires { machine.inner().saves_within(budget); }) {
-    return machine.inner().saves_within(budget);
+    return detail::saves_within(machine.inner(), budget, fallback);
   }
   return fallback;
 }

@@ -43,7 +43,9 @@ struct asked {
   byte_list what;
 };
 
-class fake_node final : public synod::adapters::service_node<redis_machine> {
+using erased_sessions = machine::sessions<synod::runtime::any_machine>;
+
+class fake_node final : public synod::adapters::service_node<synod::runtime::any_machine> {
  public:
   fake_node(asio::io_context& loop, std::uint32_t sessions)
       : service_node(loop, {}, {synod::seconds(10), 1000, 100'000, 200'000, {16, sessions, false}},
@@ -81,7 +83,7 @@ class fake_node final : public synod::adapters::service_node<redis_machine> {
     now.who_leads.leads = leader.value == 7;
     return now;
   }
-  machine::sessions<redis_machine> const& state() const noexcept override { return state_; }
+  erased_sessions const& state() const noexcept override { return state_; }
   synod::any_log const& log() const noexcept override { return log_; }
   bool take_snapshot() noexcept override { return snapshot; }
   synod::runtime::node_list const& nodes() const noexcept override { return members_; }
@@ -108,7 +110,8 @@ class fake_node final : public synod::adapters::service_node<redis_machine> {
     waiting.push_back({id, offset, in_log, {what.begin(), what.end()}});
   }
 
-  machine::sessions<redis_machine> state_;
+  erased_sessions state_ =
+      erased_sessions::make({}, synod::detail::erase_type<redis_machine>({})).value();
   synod::any_log log_{std::make_shared<synod::memory_disk>(1)};
   synod::runtime::node_list members_{
       {{1}, {"10.0.0.1", 7379}}, {{2}, {"10.0.0.2", 7379}}, {{3}, {"10.0.0.3", 7379}}};

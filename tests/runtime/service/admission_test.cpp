@@ -8,6 +8,7 @@
 #include "synod/machine/kv.hpp"
 #include "synod/machine/session_nodes.hpp"
 #include "synod/machine/sessions.hpp"
+#include "synod/runtime/calls/any_machine.hpp"
 #include "synod/runtime/plain/command_admission.hpp"
 #include "synod/runtime/plain/service_tuning.hpp"
 #include "synod/service/memory_disk.hpp"
@@ -20,7 +21,11 @@ namespace admission_test {
 
 using synod::call_status;
 using synod::machine::session_status;
-using kv_sessions = synod::machine::sessions<synod::machine::kv>;
+using kv_sessions = synod::machine::sessions<synod::runtime::any_machine>;
+
+kv_sessions make_sessions(synod::machine::session_limits limits = {}) {
+  return kv_sessions::make(limits, synod::detail::erase_type<synod::machine::kv>({})).value();
+}
 
 struct scripted_disk : synod::memory_disk {
   using memory_disk::memory_disk;
@@ -37,7 +42,7 @@ struct scripted_member : synod::test::scripted_environment {
 
   static constexpr bool takes_snapshots = false;
   std::shared_ptr<scripted_disk> disk;
-  kv_sessions state;
+  kv_sessions state = make_sessions();
   node::space_usage space;
   node::log_usage logged;
   node::memory_usage memory;
@@ -175,7 +180,7 @@ TEST_CASE_METHOD(admission_rig, "admission: no snapshot is requested that cannot
 
 TEST_CASE_METHOD(admission_rig,
                  "admission: entries before protocol 8 open at most 4,096 sessions") {
-  member.state = kv_sessions::make(synod::service_tuning{}.limits).value();
+  member.state = make_sessions(synod::service_tuning{}.limits);
   kv_sessions::history_access::replay_as_service(member.state);
   synod::machine::session_open const open{synod::seconds(60)};
   for (int each = 0; each < 4096; ++each) tell(open);

@@ -10,6 +10,7 @@
 #include "synod/machine/session_nodes.hpp"
 #include "synod/machine/sessions.hpp"
 #include "synod/replica/frozen_snapshot.hpp"
+#include "synod/runtime/calls/any_machine.hpp"
 #include "synod/runtime/node/snapshot_worker.hpp"
 #include "synod/runtime/node/state_check.hpp"
 #include "tests/runtime/service/byte_machines.hpp"
@@ -20,7 +21,10 @@ namespace any_machine_test {
 
 using namespace synod;
 using namespace synod::test;
-using namespace synod::test::byte_machines;
+using byte_machines::bare, byte_machines::saved, byte_machines::clocked;
+using byte_machines::expiring, byte_machines::hooked, byte_machines::byte_view;
+using synod::detail::erase_type;
+using synod::runtime::any_machine;
 
 /// Hashes of what was observed after each entry of the script.
 struct transcript {
@@ -161,6 +165,14 @@ void check_script(transcript const& golden, std::string_view limit = "sessions.m
   Machine logged;
   logged.apply(log_index{1}, command(machine::kv_add{bytes_of("n"), 1}), {});
   check_equal(script<Machine>{{}, saveable<Machine>}.run(logged, limit), golden);
+  INFO("without its type");
+  any_machine const initial = erase_type<Machine>({});
+  CHECK_FALSE(initial.is_typed());
+  CHECK(initial.is_saveable() == saveable<Machine>);
+  CHECK(initial.value<Machine>() == Machine{});
+  check_equal(script<any_machine>{initial, saveable<Machine>}.run(
+                  erase_type<Machine>(std::move(logged)), limit),
+              golden);
 }
 
 // The golden values come from the code in which a node was a template over the machine.
@@ -185,6 +197,41 @@ TEST_CASE("byte-level machines: responses, snapshots and digests have their gold
     check_script<machine::kv>({0x0af0ae59965215a4, 0x8a7420ceb29dcf8e, 0xbb20f8c582458032},
                               "kv.max_keys");
   }
+}
+
+TEST_CASE("any_machine: passes on the hooks that only a node calls") {
+  bytes const read = command(machine::kv_get{});
+  bytes const write = command(machine::kv_set{bytes_of("key"), bytes_of("value")});
+
+  any_machine const without = erase_type<saved>({});
+  CHECK_FALSE(without.allows_when_full(read));
+  CHECK_FALSE(without.state_bytes());
+  CHECK(without.synod_memory_overhead() == 0);
+  CHECK_FALSE(detail::hash_cost(without));
+  CHECK(without.disk() == nullptr);
+  CHECK(without.known_versions().empty());
+
+  any_machine const with = erase_type<hooked>({});
+  CHECK(with.allows_when_full(bytes(1)));
+  CHECK_FALSE(with.allows_when_full(bytes(2)));
+  CHECK(with.state_bytes() == 77U);
+  CHECK(with.synod_memory_overhead() == 88);
+
+  any_machine keys = erase_type<machine::kv>({});
+  keys.apply(log_index{1}, write, {});
+  CHECK(keys.allows_when_full(read));
+  CHECK_FALSE(keys.allows_when_full(write));
+  CHECK(detail::hash_cost(keys) == 40U);
+  CHECK(keys.synod_features().reads_once);
+  CHECK_FALSE(with.synod_features().reads_once);
+}
+
+TEST_CASE("any_machine: a frozen view outlives its machine, and stops when the sink does") {
+  auto view = erase_type<hooked>({}).freeze();
+  CHECK(view.saved_size() == 8);
+  std::size_t chunks = 0;
+  view.save([&](byte_view) { return ++chunks, false; });
+  CHECK(chunks == 1);
 }
 
 }  // namespace any_machine_test

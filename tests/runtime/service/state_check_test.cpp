@@ -324,7 +324,7 @@ TEST_CASE("state check: the formats of protocol 8 are fixed") {
   CHECK_FALSE(decode_check(message));
 
   CHECK(hash_state(state.inner()).digest.value().saved == 0x3d4908a67577f258u);
-  auto const of_user = hash_saved_bytes<number>([&](auto const& sink) { sink(marker); });
+  auto const of_user = hash_saved_bytes(false, [&](auto const& sink) { sink(marker); });
   CHECK(of_user.digest.value().unordered == 0x96055ecc3158b755u);
 }
 

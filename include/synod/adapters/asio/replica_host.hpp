@@ -48,9 +48,9 @@ class replica_host : private runtime::runner_owner,
   ~replica_host() override { this->close(); }
 
   error start(Machine initial) {
-    if constexpr (member::takes_snapshots) {
+    if (initial.inner().is_saveable()) {
       std::uint64_t& limit = options_.replica.snapshot_in_place_bytes;
-      limit = std::min(limit, in_place_bytes);
+      limit = std::min(limit, in_place_bytes(initial));
       like_.emplace(initial);
     }
     if (auto* const disk = runtime::disk_of(initial)) {
@@ -93,7 +93,9 @@ class replica_host : private runtime::runner_owner,
  private:
   /// To save or restore so much takes about as long as a thread, or a child process, takes to
   /// begin.
-  static constexpr std::uint64_t in_place_bytes = freezable<Machine> ? 128 << 10 : 4 << 20;
+  static std::uint64_t in_place_bytes(Machine const& state) noexcept {
+    return state.synod_features().is_freezable ? 128 << 10 : 4 << 20;
+  }
 
   std::unique_ptr<runtime::state_hasher<typename member::state_type>> make_hasher() override {
     return std::make_unique<runtime::background_hasher<typename member::state_type>>();

@@ -102,7 +102,7 @@ class history_commands {
       response.sequence = request->sequence;
     } else if (is(session_verb::direct)) {
       constexpr std::size_t at = Sessions::direct_head;
-      if (requires { state.inner_.has_agreed(); } && entry.size() >= at + 2 &&
+      if (state.synod_features().is_typed && entry.size() >= at + 2 &&
           (entry[at] & entry[at + 1]) == std::byte{0xff})  // `announcement_number`
         return 0;
     } else if (!is(session_verb::set_limit)) {
@@ -131,6 +131,7 @@ class history_commands {
     detail::save_settings(out, detail::hash_initial_state(state.inner_), state.limits_,
                           state.history_.first_max_sessions, state.inner_);
     if constexpr (saveable<decltype(state.inner_)>) {
+      if (!state.synod_features().is_saveable) return;
       auto complete = state.inner_;
       detail::store_all_members(complete, true);
       complete.save(out);
@@ -288,6 +289,7 @@ class history_commands {
     state.history_.first_max_sessions = settings.first_max_sessions;
     state.progress_.has_new_limits = !detail::load_limits(state.inner_, settings.limits);
     if constexpr (saveable<inner>) {
+      if (!state.synod_features().is_saveable) return {};
       std::vector<std::byte> own;
       detail::store_all_members(state.inner_, true);
       state.inner_.save(own);

@@ -5,15 +5,18 @@
 
 #include "synod/base/detail/suspend_macros.inc"
 
+#include <array>
 #include <cstddef>
 #include <cstdint>
 #include <span>
 #include <vector>
 
 #include "synod/base/abi.hpp"
+#include "synod/base/contract.hpp"
 #include "synod/base/result.hpp"
 #include "synod/machine/detail/append.hpp"
 #include "synod/machine/detail/command_scope.hpp"
+#include "synod/machine/detail/machine_features.hpp"
 #include "synod/machine/limit_visitor.hpp"
 #include "synod/machine/session_table.hpp"
 #include "synod/machine/state_machine.hpp"
@@ -129,14 +132,15 @@ template <class Inner>
 result<Inner> restored_with_limits(Inner const& like, std::span<std::byte const> state,
                                    std::span<std::byte const> limits) {
   // Shrinking bytes allow one attempt. A typed machine enforces no limits while it is read.
-  constexpr bool is_strict =
-      synod::detail::lists_limits<Inner> && !requires { like.saves_within(0); };
+  auto const& features = synod::detail::features_of(like);
+  bool const is_strict = features.has_limits && !features.measures_itself;
   bool const has_one_attempt = synod::detail::current_input != nullptr;
   result<Inner> made = is_strict && has_one_attempt && !limits.empty()
                            ? result<Inner>{error{errc::unknown, "not attempted"}}
                            : like.restored(state);
   if constexpr (synod::detail::lists_limits<Inner>) {
-    if (limits.empty() || (!made && has_one_attempt && !is_strict)) return made;
+    if (!features.has_limits || limits.empty() || (!made && has_one_attempt && !is_strict))
+      return made;
     if (!made) {
       Inner lenient = like;
       detail::load_limits(lenient, limits);
@@ -154,6 +158,24 @@ result<Inner> restored_with_limits(Inner const& like, std::span<std::byte const>
   return made;
 }
 
+/// Passes the time of the entry at `index` to a machine that `expires` or `keeps_time`.
+template <class Inner>
+void advance_time(Inner& inner, instant now, [[maybe_unused]] log_index index,
+                  [[maybe_unused]] bool follows_todays_rules) noexcept {
+  if constexpr (requires { inner.expire(now, index); }) {
+    synod::detail::has_history_rules = follows_todays_rules;
+    inner.expire(now, index);
+    synod::detail::has_history_rules = false;
+  } else if constexpr (expires<Inner>) {
+    inner.expire(now);
+  } else {
+    std::array<std::byte, 64> command;
+    std::size_t const size = Inner::advance(now, command);
+    SYNOD_EXPECTS(size <= command.size(), "sessions: an `advance` of more than 64 bytes");
+    inner.apply(index, std::span{command}.first(size), {});
+  }
+}
+
 /// See `typed_machine::store_all_members`. 0 for any other machine.
 std::size_t store_all_members([[maybe_unused]] auto& inner, [[maybe_unused]] bool is_on) {
   if constexpr (requires { inner.store_all_members(is_on); }) return inner.store_all_members(is_on);
@@ -167,13 +189,15 @@ std::uint64_t hash_initial_state([[maybe_unused]] Inner const& initial) {
   std::vector<std::byte> bytes;
   synod::detail::fingerprint_fold names;
   if constexpr (saveable<Inner>) {
-    Inner copy = initial;
-    names.number(detail::store_all_members(copy, true));
-    synod::detail::change_limits(copy, [&](auto const& one) {
-      names.add(name_bytes(one.name));
-      return 1U;
-    });
-    copy.save(bytes);
+    if (synod::detail::features_of(initial).is_saveable) {
+      Inner copy = initial;
+      names.number(detail::store_all_members(copy, true));
+      synod::detail::change_limits(copy, [&](auto const& one) {
+        names.add(name_bytes(one.name));
+        return 1U;
+      });
+      copy.save(bytes);
+    }
   }
   synod::detail::fingerprint_fold fold;
   fold.add(bytes);

@@ -10,7 +10,6 @@
 #include <array>
 #include <atomic>
 #include <chrono>
-#include <concepts>
 #include <cstddef>
 #include <cstdint>
 #include <optional>
@@ -89,27 +88,27 @@ class background_hasher final : public state_hasher<State> {
 
   /// A short command can add any amount of state. So a machine that does not know its size counts
   /// as small only if it was small when last measured, and the process has hardly grown since.
-  bool is_small([[maybe_unused]] State const& state) const {
-    if constexpr (std::same_as<State, machine::kv>) {
-      return state.bytes() + std::uint64_t{32} * state.size() <= small_bytes;
-    } else if constexpr (requires { state.saves_within(small_bytes); }) {
-      return state.saves_within(4 * small_bytes);  // it charges for elements as well as bytes
-    } else {
-      return resident_ && resident_when_small_ &&
-             *resident_ <= *resident_when_small_ + small_growth;
+  bool is_small(State const& state) const {
+    if (auto const cost = synod::detail::hash_cost(state)) return *cost <= small_bytes;
+    if constexpr (requires { state.saves_within(small_bytes); }) {
+      // It charges for elements as well as bytes.
+      if (synod::detail::features_of(state).measures_itself)
+        return state.saves_within(4 * small_bytes);
     }
+    return resident_ && resident_when_small_ && *resident_ <= *resident_when_small_ + small_growth;
   }
   void begin_in_background(State const& state) {
     if (!has_frozen_view(state)) return begin_child(state);
-    with_frozen_view(state, [this](auto view) { this->begin_thread(std::move(view)); });
+    bool const is_canonical = synod::detail::features_of(state).is_canonical;
+    with_frozen_view(state, [&](auto view) { this->begin_thread(std::move(view), is_canonical); });
   }
 
   template <class View>
-  void begin_thread(View view) {
-    worker_.start_thread([this, frozen = std::move(view)]() mutable {
+  void begin_thread(View view, bool is_canonical) {
+    worker_.start_thread([this, is_canonical, frozen = std::move(view)]() mutable {
       auto const began = std::chrono::steady_clock::now();
       instant const start = adapters::detail::thread_cpu_clock();
-      hashed_state done = hash_saved_bytes<State>([&](auto const& sink) {
+      hashed_state done = hash_saved_bytes(is_canonical, [&](auto const& sink) {
         View last = std::move(frozen);  // destroying it may be slow too
         last.save([&](std::span<std::byte const> chunk) { return sink(chunk), !is_cancelled_; });
       });

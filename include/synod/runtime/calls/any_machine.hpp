@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSL-1.0
-// A typed machine without its type, so that one node is compiled for all machines of a program.
+// A state machine without its type, so that one node is compiled for all machines of a program.
 #pragma once
 
 #include "synod/base/detail/suspend_macros.inc"
@@ -7,6 +7,7 @@
 #include <concepts>
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <span>
@@ -15,8 +16,13 @@
 #include <vector>
 
 #include "synod/base/abi.hpp"
+#include "synod/base/contract.hpp"
+#include "synod/machine/detail/call_kind.hpp"
+#include "synod/machine/detail/machine_features.hpp"
+#include "synod/machine/detail/session_history.hpp"
 #include "synod/machine/state_machine.hpp"
 #include "synod/machine/typed_machine.hpp"
+#include "synod/reflect/chunk_writer.hpp"
 #include "synod/reflect/detail/memory_overhead.hpp"
 #include "synod/service/call_type.hpp"
 #include "synod/service/detail/erased_machine.hpp"
@@ -57,12 +63,32 @@ bool complete_call([[maybe_unused]] std::span<std::byte const> bytes,
   return !std::same_as<Call, retired>;
 }
 
-/// Holds a `typed_machine`, and does what that does. Of an empty one nothing may be asked.
+/// Holds a `typed_machine` or a byte-level machine, and does what that does. An optional hook that
+/// the machine lacks does nothing; where that is not enough, `synod_features` tells. An empty one
+/// may only be assigned to, copied and compared.
 class any_machine {
+  using chunk_sink = std::function<bool(std::span<std::byte const>)>;
+
  public:
+  /// What another thread saves. It does not refer to the machine that was frozen.
+  struct frozen_state {
+    virtual ~frozen_state() = default;
+    virtual std::uint64_t saved_size() const = 0;
+    virtual void stream(chunk_sink const&) const = 0;
+  };
+  /// See `freezable`.
+  struct frozen_view {
+    std::unique_ptr<frozen_state> held;  ///< never null
+
+    std::uint64_t saved_size() const { return held->saved_size(); }
+    void save(auto&& sink) const { held->stream(std::ref(sink)); }
+  };
   struct base;
   template <class Machine>
   struct holder;
+  struct byte_base;
+  template <class Machine>
+  struct byte_holder;
 
   explicit any_machine(std::unique_ptr<base> held) noexcept : held_(std::move(held)) {}
   any_machine() = default;
@@ -75,6 +101,13 @@ class any_machine {
     held_.swap(other.held_);
     return *this;
   }
+
+  detail::machine_features const& synod_features() const noexcept { return held_->features; }
+  /// Whether it has versions and a schema. Otherwise `known_versions` and `types` are empty, and
+  /// `has_agreed` stays false.
+  bool is_typed() const noexcept { return held_->features.is_typed; }
+  /// Required for `save`, `restored`, `freeze`, `write_to` and `saved_size`.
+  bool is_saveable() const noexcept { return held_->features.is_saveable; }
 
   std::size_t apply(context const& in, std::span<std::byte const> command,
                     std::span<std::byte> out) noexcept {
@@ -90,6 +123,12 @@ class any_machine {
   std::optional<instant> next_deadline() const noexcept { return held_->next_deadline(); }
   void expire(instant now, log_index index = {}) noexcept { held_->expire(now, index); }
   void era_began(context const& in, era const& begun) noexcept { held_->era_began(in, begun); }
+  void session_ended(log_index session) noexcept { held_->session_ended(session); }
+  /// 0 if the machine does not know.
+  std::size_t max_response_bytes() const noexcept { return held_->max_response_bytes(); }
+  std::size_t call_kind(std::span<std::byte const> command) const noexcept {
+    return is_typed() ? detail::kind_of_call(command) : detail::kind_of_bytes(command);
+  }
   void visit_limits(limit_visitor const& visit) { held_->visit_limits(visit); }
   std::size_t store_all_members(bool is_on) { return held_->store_all_members(is_on); }
   error halted() const noexcept { return held_->halted(); }
@@ -99,15 +138,16 @@ class any_machine {
   std::uint64_t saved_size() const noexcept { return held_->saved_size(); }
   bool saves_within(std::uint64_t budget) const noexcept { return held_->saves_within(budget); }
   std::uint64_t synod_memory_overhead() const noexcept { return held_->overhead(); }
+  std::optional<std::uint64_t> synod_hash_cost() const noexcept { return held_->hash_cost(); }
   /// Whether the machine offers a frozen view. If not, `freeze` copies the whole state.
   bool can_freeze() const noexcept { return held_->can_freeze(); }
-  auto freeze() const { return detail::frozen_copy<any_machine>{any_machine{held_->frozen()}}; }
+  frozen_view freeze() const { return {held_->frozen()}; }
 
   base& held() const noexcept { return *held_; }
   /// Null unless the machine is a `disk_machine`.
   disk_state* disk() const noexcept { return held_->disk(); }
   std::optional<std::uint64_t> state_bytes() const noexcept { return held_->state_bytes(); }
-  /// Whether the state allows this command at the quota, although its type does not.
+  /// Asks the hook `allowed_when_full`. A typed call may also be allowed by its `call_type`.
   bool allows_when_full(std::span<std::byte const> command) const {
     return held_->allows_when_full(command);
   }
@@ -118,6 +158,7 @@ class any_machine {
   detail::program_types types() const noexcept { return held_->types(); }
   void report(detail::status_report& to) const { held_->report(to); }
   result<any_machine> restored(std::span<std::byte const> bytes) const {
+    if (!is_typed()) return held_->restored(bytes);
     // See `disk_trailer`. The bytes may be released as they are read.
     std::size_t const end = bytes.size();
     bool const is_from_disk = end >= 4 && bytes[end - 4] == std::byte{'D'} &&
@@ -128,10 +169,15 @@ class any_machine {
                  "the snapshot is of a state machine on disk, not of one in memory"};
   }
 
-  /// `Machine` is the one that it was made of.
+  /// `Machine` is the one that it was made of. Valid until this one is assigned to, as a replica
+  /// does when it installs a snapshot.
   template <class Machine>
   Machine const& value() const noexcept {
-    return static_cast<holder<Machine> const&>(*held_).value.value();
+    if constexpr (queryable<Machine>) {
+      return static_cast<byte_holder<Machine> const&>(*held_).value;
+    } else {
+      return static_cast<holder<Machine> const&>(*held_).value.value();
+    }
   }
   bool has_agreed() const noexcept { return !agreed().heard.empty(); }
   agreed_version const& agreed(std::size_t n = 0) const noexcept { return held_->agreed(n); }
@@ -142,17 +188,37 @@ class any_machine {
 
   /// Equal states save equal bytes.
   friend bool operator==(any_machine const& a, any_machine const& b) {
+    if (!a.held_ || !b.held_) return a.held_ == b.held_;
+    if (!a.is_saveable() || !b.is_saveable()) return a.fingerprint() == b.fingerprint();
     std::vector<std::byte> of_a;
     std::vector<std::byte> of_b;
-    if (a.held_) a.save(of_a);
-    if (b.held_) b.save(of_b);
+    a.save(of_a);
+    b.save(of_b);
     return of_a == of_b;
   }
 
-  struct base {
-    virtual ~base() = default;
+  struct base : frozen_state {
+    /// Those of a typed machine, unless a derived class replaces them during construction.
+    detail::machine_features features{.is_typed = true,
+                                      .is_saveable = true,
+                                      .is_freezable = true,
+                                      .takes_context = true,
+                                      .has_limits = true,
+                                      .measures_itself = true,
+                                      .reads_once = true,
+                                      .is_canonical = true};
+
+    void stream(chunk_sink const& sink) const final {
+      auto forward = std::cref(sink);
+      detail::chunk_writer to{&forward};
+      write_to(to);
+      to.flush();
+    }
     virtual base* copy() const = 0;
-    virtual std::unique_ptr<base> frozen() const { return std::unique_ptr<base>{copy()}; }
+    virtual std::unique_ptr<frozen_state> frozen() const { return std::unique_ptr<base>{copy()}; }
+    virtual void session_ended(log_index) noexcept {}
+    virtual std::size_t max_response_bytes() const noexcept { return 0; }
+    virtual std::optional<std::uint64_t> hash_cost() const noexcept { return std::nullopt; }
     virtual disk_state* disk() const noexcept { return nullptr; }
     virtual std::optional<std::uint64_t> state_bytes() const noexcept { return std::nullopt; }
     virtual bool allows_when_full(std::span<std::byte const>) const { return false; }
@@ -171,7 +237,7 @@ class any_machine {
     virtual std::uint64_t fingerprint() const noexcept = 0;
     virtual void save(std::vector<std::byte>&) const = 0;
     virtual void write_to(detail::chunk_writer&) const = 0;
-    virtual std::uint64_t saved_size() const noexcept = 0;
+    std::uint64_t saved_size() const noexcept override = 0;
     virtual bool saves_within(std::uint64_t) const noexcept = 0;
     virtual std::uint64_t overhead() const noexcept = 0;
     virtual bool can_freeze() const noexcept = 0;
@@ -184,17 +250,6 @@ class any_machine {
  private:
   std::unique_ptr<base> held_;
 };
-
-}  // namespace synod::inline SYNOD_ABI::runtime
-
-namespace synod::inline SYNOD_ABI::detail {
-
-template <>
-inline constexpr bool reads_snapshot_once<runtime::any_machine> = true;
-
-}  // namespace synod::inline SYNOD_ABI::detail
-
-namespace synod::inline SYNOD_ABI::runtime {
 
 template <class Machine>
 struct any_machine::holder : base {
@@ -275,13 +330,167 @@ struct any_machine::holder : base {
   typed_machine<Machine> value;
 };
 
+/// What all byte-level machines have in common: no versions, no schema and no streaming encoder.
+struct any_machine::byte_base : base {
+  explicit byte_base(detail::machine_features of_type) noexcept {
+    features = of_type;
+    features.is_typed = false;
+  }
+
+  std::vector<std::byte> completed(std::span<std::byte const>) const final { return {}; }
+  detail::program_types types() const noexcept final { return {}; }
+  std::size_t store_all_members(bool) final { return 0; }
+  agreed_version const& agreed(std::size_t) const noexcept final {
+    static agreed_version const none;
+    return none;
+  }
+  std::vector<machine_version> known_versions() const final { return {}; }
+  std::vector<std::byte> announcement(node_id, std::vector<node_id>) const final { return {}; }
+  bool can_freeze() const noexcept final { return features.is_freezable; }
+  void write_to(detail::chunk_writer& to) const final { to.copy(saved()); }
+  std::uint64_t saved_size() const noexcept final { return saved().size(); }
+
+ private:
+  std::vector<std::byte> saved() const {
+    std::vector<std::byte> bytes;
+    save(bytes);
+    return bytes;
+  }
+};
+
+template <class Machine>
+struct any_machine::byte_holder final : byte_base {
+  using bytes = std::span<std::byte const>;
+
+  explicit byte_holder(Machine from)
+      : byte_base(detail::features_of_type<Machine>), value(std::move(from)) {}
+
+  base* copy() const override { return new byte_holder(*this); }
+  std::size_t apply(context const& in, bytes command, std::span<std::byte> out) noexcept override {
+    if constexpr (applies_in_context<Machine>) {
+      return value.apply(in, command, out);
+    } else {
+      return value.apply(in.index, command, out);
+    }
+  }
+  std::size_t query(bytes request, std::span<std::byte> out) const noexcept override {
+    return value.query(request, out);
+  }
+  std::optional<instant> next_deadline() const noexcept override {
+    if constexpr (has_time) return value.next_deadline();
+    return std::nullopt;
+  }
+  void expire([[maybe_unused]] instant now, [[maybe_unused]] log_index index) noexcept override {
+    // `sessions` sets that variable only for an `expire` that takes the index, as this one does.
+    if constexpr (has_time)
+      machine::detail::advance_time(value, now, index,
+                                    std::exchange(detail::has_history_rules, false));
+  }
+  void session_ended([[maybe_unused]] log_index session) noexcept override {
+    if constexpr (machine::minds_sessions<Machine>) value.session_ended(session);
+  }
+  void era_began(context const& in, era const& begun) noexcept override {
+    detail::run_era_hook(value, in, begun);
+  }
+  void visit_limits(limit_visitor const& visit) override { detail::visit_limits_of(value, visit); }
+  error halted() const noexcept override {
+    if constexpr (may_halt<Machine>) return value.halted();
+    return {};
+  }
+  std::size_t max_response_bytes() const noexcept override {
+    if constexpr (machine::bounds_its_responses<Machine>) return value.max_response_bytes();
+    return 0;
+  }
+  bool allows_when_full([[maybe_unused]] bytes command) const override {
+    if constexpr (requires { value.allowed_when_full(command); })
+      return value.allowed_when_full(command);
+    return false;
+  }
+  std::optional<std::uint64_t> state_bytes() const noexcept override {
+    if constexpr (requires { value.state_bytes(); }) return value.state_bytes();
+    return std::nullopt;
+  }
+  std::uint64_t overhead() const noexcept override {
+    if constexpr (requires { value.synod_memory_overhead(); }) return value.synod_memory_overhead();
+    return 0;
+  }
+  std::optional<std::uint64_t> hash_cost() const noexcept override {
+    return detail::hash_cost(value);
+  }
+  std::uint64_t fingerprint() const noexcept override { return value.fingerprint(); }
+
+  void save([[maybe_unused]] std::vector<std::byte>& out) const override {
+    SYNOD_EXPECTS(features.is_saveable, "any_machine: the state machine has no `save`");
+    if constexpr (saveable<Machine>) value.save(out);
+  }
+  bool saves_within([[maybe_unused]] std::uint64_t budget) const noexcept override {
+    if constexpr (detail::features_of_type<Machine>.measures_itself)
+      return value.saves_within(budget);
+    return false;
+  }
+  result<any_machine> restored([[maybe_unused]] bytes saved) const override {
+    if constexpr (saveable<Machine>) {
+      auto made = value.restored(saved);
+      if (!made) return made.error();
+      return any_machine{std::make_unique<byte_holder>(std::move(made).value())};
+    } else {
+      return error{errc::bad_input, "snapshot: the state machine has no `restored`"};
+    }
+  }
+  std::unique_ptr<frozen_state> frozen() const override {
+    if constexpr (freezable<Machine>) {
+      return std::make_unique<frozen_as<decltype(value.freeze())>>(value);
+    } else {
+      return base::frozen();
+    }
+  }
+
+  Machine value;
+
+ private:
+  static constexpr bool has_time = keeps_time<Machine> || expires<Machine>;
+
+  template <class View>
+  struct frozen_as final : frozen_state {
+    explicit frozen_as(Machine const& original) : view(original.freeze()) {}
+
+    std::uint64_t saved_size() const override {
+      if constexpr (requires { view.saved_size(); }) {
+        return view.saved_size();
+      } else {
+        std::uint64_t size = 0;
+        view.save([&](bytes chunk) { return size += chunk.size(), true; });
+        return size;
+      }
+    }
+    void stream(chunk_sink const& sink) const override {
+      auto const forward = [&](bytes chunk) { return sink(chunk); };
+      view.save(forward);
+    }
+
+    mutable std::remove_cv_t<View> view;  // may prepare itself at its first use; one thread uses it
+  };
+};
+
 }  // namespace synod::inline SYNOD_ABI::runtime
 
 namespace synod::inline SYNOD_ABI::detail {
 
+/// Such a machine works on bytes, but its nodes must agree on versions.
+template <class Machine>
+inline constexpr bool is_typed_wrapper = false;
+template <class Machine>
+inline constexpr bool is_typed_wrapper<typed_machine<Machine>> = true;
+
+/// Accepts every machine that a `service` does.
 template <class Machine>
 runtime::any_machine erase_type(std::type_identity_t<Machine>&& initial) {
-  if constexpr (!detail::has_right_hooks<Machine>) {
+  if constexpr (is_typed_wrapper<Machine>) {
+    return runtime::any_machine{std::move(initial)};
+  } else if constexpr (queryable<Machine>) {
+    return runtime::any_machine{
+        std::make_unique<runtime::any_machine::byte_holder<Machine>>(std::move(initial))};
+  } else if constexpr (!detail::has_right_hooks<Machine>) {
     static_assert(sizeof(detail::service_report<Machine>) != 0);
     return {};
   } else if constexpr (detail::is_disk_machine<Machine>) {

@@ -147,7 +147,7 @@ class disk_holder final : public any_machine::base {
   bool saves_within(std::uint64_t) const noexcept override { return false; }
   bool can_freeze() const noexcept override { return true; }
 
-  std::unique_ptr<base> frozen() const override {
+  std::unique_ptr<frozen_state> frozen() const override {
     auto made = std::make_unique<disk_holder>(*this);
     made->view_ = replay != nullptr ? std::exchange(replay->view, nullptr) : database_.freeze();
     made->is_for_snapshot_ =

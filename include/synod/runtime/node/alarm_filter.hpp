@@ -20,7 +20,7 @@ bool is_blocked_by_alarm(Group const& group, std::span<std::byte const> entry) {
   if (!machine::detail::reaches_machine(entry)) return false;
   if (auto const request = machine::detail::request_in(entry))
     return !group.serves_under_alarm(request->command);
-  if (Group::is_typed && entry.front() == static_cast<std::byte>(machine::session_verb::direct)) {
+  if (group.is_typed() && entry.front() == static_cast<std::byte>(machine::session_verb::direct)) {
     auto const direct = decode_prefix<machine::session_direct>(entry.subspan(1));
     return !direct || synod::detail::number_of_call(direct->first.command) !=
                           synod::detail::announcement_number;

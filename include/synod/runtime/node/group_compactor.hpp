@@ -59,6 +59,7 @@ class group_compactor {
   /// At the end of each turn in which the replica was used.
   void update([[maybe_unused]] Group& group) {
     if constexpr (Group::takes_snapshots) {
+      if (!group.is_saveable()) return;
       measure(group);
       if (total_ > target()) trim(group);
       if (busy_ != group.id() && (group.replica().snapshot_due() || needs_worker(group)))
@@ -120,6 +121,7 @@ class group_compactor {
   void serve(Group& group, instant now) {
     bool const is_due = requested_.erase(group.id()) != 0 || group.replica().snapshot_due();
     bool const needs_size = to_measure_.erase(group.id()) != 0 && !is_due;
+    if (!group.is_saveable()) return;
     if (needs_worker(group)) return continue_work(group);
     // Measurements must not displace the snapshot that a long log needs, which measures too.
     bool const is_long = total_ > limit_ && group.logged.bytes >= limit_ / groups_.size() &&

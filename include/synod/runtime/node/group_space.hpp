@@ -199,8 +199,9 @@ class group_space {
       used.saved_index = held->at.index;
       if (held->at.index >= used.measured_index) size = held->bytes;
     }
-    if constexpr (Group::takes_snapshots)
-      memory.update(group, used.saved_index, is_saved_anew, now);
+    if constexpr (Group::takes_snapshots) {
+      if (group.is_saveable()) memory.update(group, used.saved_index, is_saved_anew, now);
+    }
     space_rules::saved_state const before = used.saved;
     if (size) {
       if (used.saved.bytes != 0) sizes_.erase(sizes_.find(used.saved.bytes));
@@ -336,8 +337,10 @@ class group_space {
            (needs_measuring(group) &&
             group.space.pacer.is_overdue(group.space.saved.bytes, group.now()));
   }
-  bool is_paced(Group const& group) const noexcept {
-    return Group::takes_snapshots && quota_ != 0 && !group.space.reported && group.has_quota();
+  bool is_paced([[maybe_unused]] Group const& group) const noexcept {
+    if constexpr (Group::takes_snapshots)
+      return quota_ != 0 && !group.space.reported && group.has_quota() && group.is_saveable();
+    return false;
   }
   bool needs_measuring(Group const& group) const noexcept {
     space_usage const& used = group.space;

@@ -173,6 +173,8 @@ class hosted_group {
   replica_type const& replica() const noexcept { return *replica_; }
   log_type& log() noexcept { return store_; }
   log_type const& log() const noexcept { return store_; }
+  /// Otherwise it takes no snapshots, and its log is never compacted.
+  bool is_saveable() const noexcept { return features_.is_saveable; }
   bool leads() const noexcept { return replica_->core().leadership().leads; }
   std::optional<node_id> leader() const noexcept { return replica_->core().leadership().leader; }
   /// For reports. The log does not record idle time, so this adds the local time that has passed
@@ -224,6 +226,7 @@ class hosted_group {
   /// Null if snapshots are taken in place.
   snapshot_worker* worker() {
     if constexpr (takes_snapshots) {
+      if (!is_saveable()) return nullptr;
       if (!target_) target_ = std::make_unique<worker_target>(self());
       if constexpr (may_be_on_disk) {
         auto const make_inner = [this](auto& target) { return self().make_worker(target); };
@@ -242,7 +245,7 @@ class hosted_group {
     if constexpr (std::same_as<state_type, runtime::any_machine>) {
       // A few thousand elements are quick to count, however long their strings are.
       Machine const& state = replica_->machine();
-      if (!disk && state.open_sessions() < 256 &&
+      if (!disk && features_.is_typed && state.open_sessions() < 256 &&
           state.inner().synod_memory_overhead() < space_rules::mib &&
           state.inner().saves_within(space.next_snapshot() + 2 * space_rules::mib)) {
         std::vector<std::byte> own;
@@ -276,7 +279,7 @@ class hosted_group {
 
   static constexpr bool keeps_log_in_memory = false;
   /// Its commands have IDs, and its nodes announce their versions.
-  static constexpr bool is_typed = requires(state_type const& state) { state.types(); };
+  bool is_typed() const noexcept { return features_.is_typed; }
   /// Of a command or query for the machine.
   static bool serves_under_alarm(std::span<std::byte const>) noexcept { return false; }
   static node_id node_of(node_id member) noexcept { return member; }
@@ -310,9 +313,7 @@ class hosted_group {
       yield_ = {};
     }
     commits_.turn(*replica_, now, core_time);
-    if constexpr (Self::is_typed) {
-      if (!rejections.is_idle()) rejections.turn(self(), now);
-    }
+    if (!rejections.is_idle()) rejections.turn(self(), now);
     if constexpr (may_be_on_disk) {
       if (!disk) return;
       error const failure = disk->settle(now);
@@ -342,6 +343,7 @@ class hosted_group {
 
   error start_replica(typename Core::options const& core, replica_options options, Machine initial,
                       instant now) {
+    features_ = synod::detail::features_of(initial);
     if (auto* const database = runtime::disk_of(initial)) {
       disk = database->shared_from_this();
       options.snapshot_in_place_bytes = 0;
@@ -436,7 +438,8 @@ class hosted_group {
     if constexpr (takes_snapshots && synod::detail::keeps_history<Machine> &&
                   requires { replica_->core().observe().all_vote; }) {
       auto const& state = replica_->core().observe();
-      if (state.all_vote || append.count == 0 || !replica_->settings().logs_initial_state)
+      if (state.all_vote || append.count == 0 || !replica_->settings().logs_initial_state ||
+          !is_saveable())
         return false;
       log_index const last = Machine::history_access::last_unrepeatable(replica_->machine());
       return SYNOD_MUTANT(newcomers_outrun_the_snapshot, append.position.index < last, false) &&
@@ -475,9 +478,10 @@ class hosted_group {
   }
 
   group_id id_;
-  bool withholds_response_ = false;       // to the entry that was applied last
-  instant last_time_;                     // replicated
-  std::optional<instant> time_moved_at_;  // local
+  synod::detail::machine_features features_;  // of the replica's machine, also during its recovery
+  bool withholds_response_ = false;           // to the entry that was applied last
+  instant last_time_;                         // replicated
+  std::optional<instant> time_moved_at_;      // local
   std::uint64_t max_held_bytes_ = 0;
   std::size_t response_bytes_ = 0;
   synod::detail::received_prefix partial_snapshot_;  // at startup

@@ -8,7 +8,6 @@
 #include <cstddef>
 #include <cstdint>
 #include <span>
-#include <type_traits>
 #include <utility>
 #include <vector>
 
@@ -64,7 +63,7 @@ class snapshot_buffer : private synod::detail::shrinking_input {
       ~scope() { synod::detail::current_input = outer; }
     } const restored{synod::detail::current_input};
     if constexpr (requires { typename Machine::history_access; }) {
-      if (synod::detail::reads_snapshot_once<std::remove_cvref_t<decltype(like.inner())>> &&
+      if (synod::detail::features_of(like).reads_once &&
           SYNOD_MUTANT(loads_keep_their_bytes, is_mapped(), false))
         synod::detail::current_input = this;
     }

@@ -51,12 +51,11 @@ struct check_status {
     return found;
   }
   /// Before recovery, for a machine whose hashes may differ between programs.
-  void describe_format([[maybe_unused]] State const& initial) {
-    if constexpr (!saves_canonically<State>) {
-      hashed_state const hashed = hash_state(initial);
-      if (hashed.digest) format = hashed.digest->saved + mix64(hashed.digest->fingerprint);
-      hasher->replaced(hashed.bytes);
-    }
+  void describe_format(State const& initial) {
+    if (synod::detail::features_of(initial).is_canonical) return;
+    hashed_state const hashed = hash_state(initial);
+    if (hashed.digest) format = hashed.digest->saved + mix64(hashed.digest->fingerprint);
+    hasher->replaced(hashed.bytes);
   }
   /// `command` is not empty, and no marker.
   void applied(std::span<std::byte const> command, auto const& sessions) noexcept {

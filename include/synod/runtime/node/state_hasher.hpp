@@ -4,7 +4,6 @@
 
 #include "synod/base/detail/suspend_macros.inc"
 
-#include <concepts>
 #include <cstddef>
 #include <cstdint>
 #include <optional>
@@ -16,24 +15,12 @@
 #include "synod/base/random.hpp"
 #include "synod/base/time.hpp"
 #include "synod/hash/detail/private_xxhash.hpp"
+#include "synod/machine/detail/machine_features.hpp"
 #include "synod/machine/state_machine.hpp"
 #include "synod/runtime/node/saved_view.hpp"
 #include "synod/runtime/node/state_digest.hpp"
 
-namespace synod::inline SYNOD_ABI::machine {
-class kv;
-}  // namespace synod::inline SYNOD_ABI::machine
-
 namespace synod::inline SYNOD_ABI::runtime {
-
-template <class State>
-inline constexpr bool has_canonical_bytes = std::same_as<State, machine::kv>;
-
-/// A machine whose saved bytes depend on neither platform nor program version. Its `fingerprint`
-/// does not have that property: it changes when a typed machine gains a member.
-template <class State>
-concept saves_canonically =
-    has_canonical_bytes<State> || requires(State const& state) { state.has_agreed(); };
 
 struct hashed_state {
   std::optional<state_digest> digest;  ///< empty: hashing failed
@@ -43,8 +30,7 @@ struct hashed_state {
 };
 
 /// `save(sink)` passes the saved bytes to `sink`, in chunks of any size.
-template <class State>
-hashed_state hash_saved_bytes(auto&& save) noexcept
+hashed_state hash_saved_bytes(bool is_canonical, auto&& save) noexcept
 #if defined(__cpp_exceptions)
     try
 #endif
@@ -56,13 +42,13 @@ hashed_state hash_saved_bytes(auto&& save) noexcept
   save([&](std::span<std::byte const> chunk) {
     ordered.add(chunk.data(), chunk.size());
     bytes += chunk.size();
-    if constexpr (!saves_canonically<State>) {
+    if (!is_canonical) {
       for (std::byte const each : chunk)
         unordered += mix64(std::to_integer<std::uint64_t>(each) + 1);
     }
   });
   std::uint64_t const saved = ordered.digest();
-  return {state_digest{saved, saves_canonically<State> ? saved : unordered}, bytes, {}};
+  return {state_digest{saved, is_canonical ? saved : unordered}, bytes, {}};
 }
 #if defined(__cpp_exceptions)
 catch (...) {
@@ -73,21 +59,20 @@ catch (...) {
 template <class State>
 hashed_state hash_state(State const& state) noexcept {
   if constexpr (saveable<State>) {
-    hashed_state hashed = hash_saved_bytes<State>([&](auto const& sink) {
-      auto const pass_on = [&](std::span<std::byte const> chunk) { return sink(chunk), true; };
-      if constexpr (requires { state.disk(); }) {
-        if (state.disk() != nullptr) return state.freeze().save(pass_on);
-      }
-      saved_view<State const&>{state}.save(pass_on);
-    });
-    if constexpr (!saves_canonically<State>) {
-      if (hashed.digest) hashed.digest->fingerprint = state.fingerprint();
+    if (auto const& features = synod::detail::features_of(state); features.is_saveable) {
+      hashed_state hashed = runtime::hash_saved_bytes(features.is_canonical, [&](auto const& sink) {
+        auto const pass_on = [&](std::span<std::byte const> chunk) { return sink(chunk), true; };
+        if constexpr (requires { state.disk(); }) {
+          if (state.disk() != nullptr) return state.freeze().save(pass_on);
+        }
+        saved_view<State const&>{state}.save(pass_on);
+      });
+      if (!features.is_canonical && hashed.digest) hashed.digest->fingerprint = state.fingerprint();
+      return hashed;
     }
-    return hashed;
-  } else {
-    std::uint64_t const hash = state.fingerprint();
-    return {state_digest{hash, hash, hash}, 0, {}};
   }
+  std::uint64_t const hash = state.fingerprint();
+  return {state_digest{hash, hash, hash}, 0, {}};
 }
 
 /// Hashes in place and at no cost, as a simulation needs. A real driver overrides it.

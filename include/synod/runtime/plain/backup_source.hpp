@@ -33,7 +33,7 @@ bool is_replay_unrecorded([[maybe_unused]] Sessions const& state,
   if constexpr (saveable<Sessions>) {
     log_index const last = Sessions::history_access::last_unrepeatable(state);
     return SYNOD_MUTANT(backup_outruns_the_snapshot, log.base().index < last, false) &&
-           runtime::disk_of(state) == nullptr;
+           runtime::disk_of(state) == nullptr && state.synod_features().is_saveable;
   }
   return false;
 }

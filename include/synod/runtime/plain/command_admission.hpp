@@ -46,11 +46,9 @@ class command_admission final : synod::detail::command_gate {
     return {};
   }
   payload pace(ticket id, payload entries, flow_id flow, auto const& respond) {
-    if constexpr (requires { sessions().inner().disk(); }) {
-      if (group_.disk && !space_.may_grow(group_, entries.bytes.size()))
-        return ask_database(id, entries, flow, respond);
-      if (group_.disk) group_.disk->forget_verdicts();
-    }
+    if (group_.disk && !space_.may_grow(group_, entries.bytes.size()))
+      return ask_database(id, entries, flow, respond);
+    if (group_.disk) group_.disk->forget_verdicts();
     return space_.pace(group_, id, entries, flow, allowed_command{*this}, respond);
   }
 
@@ -77,15 +75,8 @@ class command_admission final : synod::detail::command_gate {
     return grows ? space_.decide(group_, calls_.command_bytes()) : call_status::done;
   }
   bool is_allowed(std::span<std::byte const> command) const {
-    if constexpr (requires { sessions().inner().allowed_when_full(command); }) {
-      return sessions().inner().allowed_when_full(command);
-    } else {
-      if (synod::detail::is_allowed_when_full(types_, command)) return true;
-      if constexpr (requires { sessions().inner().allows_when_full(command); })
-        return SYNOD_MUTANT(quota_blocks_draining, sessions().inner().allows_when_full(command),
-                            false);
-      return false;
-    }
+    return synod::detail::is_allowed_when_full(types_, command) ||
+           SYNOD_MUTANT(quota_blocks_draining, sessions().inner().allows_when_full(command), false);
   }
   /// Commands with a hook have passed so far, because only the database's thread can run it.
   payload ask_database(ticket id, payload entries, flow_id flow, auto const& respond) {

@@ -11,6 +11,7 @@
 #include "synod/base/abi.hpp"
 #include "synod/base/ids.hpp"
 #include "synod/base/time.hpp"
+#include "synod/machine/detail/machine_features.hpp"
 #include "synod/runtime/calls/outstanding_calls.hpp"
 #include "synod/runtime/plain/protocol_agreement.hpp"
 #include "synod/runtime/plain/version_announcer.hpp"
@@ -44,7 +45,7 @@ class group_turn {
   void announce(auto& member, auto const& sessions, outstanding_calls& calls,
                 [[maybe_unused]] instant now) {
     if constexpr (requires { sessions.inner().has_agreed(); }) {
-      if (!member.is_running()) return;
+      if (!synod::detail::features_of(sessions.inner()).is_typed || !member.is_running()) return;
       member.propose_here(
           announcer_.due(member->core(), sessions.inner(), member.nodes(), calls, now));
     }

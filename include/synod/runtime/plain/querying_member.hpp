@@ -46,7 +46,7 @@ class querying_member final : public Member {
     std::vector<std::byte> adapted;
     bool must_wait = false;
     if constexpr (requires { local()->machine().inner().types(); }) {
-      if (local()) {
+      if (local() && local()->machine().inner().is_typed()) {
         auto const& typed = local()->machine().inner();
         std::size_t const max_bytes = local()->settings().max_batch_bytes -
                                       framed_bytes(1 + encoded_size(machine::session_request{}));
@@ -100,7 +100,8 @@ class querying_member final : public Member {
   /// one, that takes an announcement from every member.
   bool awaits_schema() const noexcept {
     if constexpr (requires { (*this)->machine().inner().types(); }) {
-      return own_calls->first_response_bytes() != sizeof synod::detail::schema_response &&
+      return (*this)->machine().inner().is_typed() &&
+             own_calls->first_response_bytes() != sizeof synod::detail::schema_response &&
              !synod::detail::schema_of((*this)->machine().inner().agreed().in_force);
     }
     return false;

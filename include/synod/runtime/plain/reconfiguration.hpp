@@ -85,7 +85,7 @@ class reconfiguration {
   /// Another node can be asked. If it leads, its answer comes before its entries.
   void connected(node_id peer) {
     asks_next_ = {};
-    if (has_versions && members().who.members.empty()) ask_to_join(peer, true);
+    if (has_versions() && members().who.members.empty()) ask_to_join(peer, true);
   }
 
   /// What hosts say to each other (`is_between_hosts`).
@@ -103,8 +103,7 @@ class reconfiguration {
   }
 
  private:
-  static constexpr bool has_versions =
-      requires(Replica& node) { node.machine().inner().known_versions(); };
+  bool has_versions() const noexcept { return replica_.machine().inner().is_typed(); }
 
   auto const& members() const noexcept { return replica_.core().members(); }
   std::size_t capacity() const noexcept {
@@ -292,7 +291,7 @@ class reconfiguration {
     group_member const* const member = members().who.find(options_.self);
     for (adapters::peer_location const& each : nodes()) {
       if (asks_to_join_) {
-        ask_to_join(each.node, has_versions);
+        ask_to_join(each.node, has_versions());
       } else if (member != nullptr && member->learner) {
         send(each.node, forwarded_type::check_member, 0);
       }
@@ -307,16 +306,15 @@ class reconfiguration {
     transport_.sender().send(whom, what, std::as_bytes(std::span{entry}));
   }
   void send_required_versions(node_id to) {
-    if constexpr (has_versions) {
+    if (has_versions()) {
       send(to, forwarded_type::required_versions, 0,
            as_text(runtime::required_versions(replica_.machine().inner())));
     } else {
       send(to, forwarded_type::join_reply, 0, "the cluster runs a different state machine");
     }
   }
-  void handle_required_versions(node_id from, [[maybe_unused]] std::span<std::byte const> required,
-                                [[maybe_unused]] instant now) {
-    if constexpr (has_versions) {
+  void handle_required_versions(node_id from, std::span<std::byte const> required, instant now) {
+    if (has_versions()) {
       error const why = runtime::check_required_versions(replica_.machine().inner(), required);
       if (why.code != errc::ok) return replica_.stop(why, now);
     }

@@ -141,7 +141,7 @@ class replica_group {
     if (auto const held = node_.log().snapshot(); held && held->bytes >> 20 != 0) {
       inform("loading a snapshot of " + std::to_string(held->bytes >> 20) + " MiB");
     }
-    if constexpr (requires { initial.inner().types(); }) {
+    if (initial.inner().is_typed()) {
       node_.calls = runtime::call_catalog{initial.inner().types()};
       node_.own_calls = &calls_;
       node_.stamps_own_calls = restricts_clients(options_);
@@ -199,14 +199,11 @@ class replica_group {
       return adapters::detail::lacks_rules_text;
     std::string why = node_.group().disk ? node_.group().disk->unready() : "";
     if (why.empty()) why = node_.unready();
-    if (!why.empty() || !is_versioned) return why;
+    if (!why.empty() || !state().inner().is_typed()) return why;
     if (!turn_.is_announced()) return "announcing its version";
     return wait_text(awaited_member());
   }
-  client_calls known_calls() const {
-    if constexpr (is_versioned) return calls_in(state().inner().known_versions());
-    return {};
-  }
+  client_calls known_calls() const { return calls_in(state().inner().known_versions()); }
   char const* listen_option() const noexcept {
     return options_.peer_listen.empty() ? "peers" : "peer_listen";
   }
@@ -216,9 +213,6 @@ class replica_group {
   bool has_disk() const {
     return adapters::detail::is_directory(options_.data) || options_.open_log;
   }
-
-  /// A typed machine, whose nodes agree on its version.
-  static constexpr bool is_versioned = requires(Machine const& state) { state.has_agreed(); };
 
   void inform(std::string_view what) const { observer_.report(report_level::info, what); }
 
@@ -300,22 +294,19 @@ class replica_group {
   }
 
   bool has_version() const noexcept {
-    if constexpr (is_versioned) return state().inner().has_agreed();
-    return true;
+    return !state().inner().is_typed() || state().inner().has_agreed();
   }
   bool awaits_schema() const noexcept {
     return node_.is_running() && node_.awaits_schema() && turn_.is_announced();
   }
   /// The first member that commands wait for; 0 if there is none.
   node_id awaited_member() const noexcept {
-    if constexpr (is_versioned) {
-      if (!awaits_schema()) return {};
-      for (adapters::peer_location const& member : node_.nodes()) {
-        bool has_announced = member.node == self();
-        for (auto const& each : state().inner().agreed().heard)
-          has_announced |= each.node == member.node && synod::detail::schema_of(each.known);
-        if (!has_announced) return member.node;
-      }
+    if (!awaits_schema()) return {};
+    for (adapters::peer_location const& member : node_.nodes()) {
+      bool has_announced = member.node == self();
+      for (auto const& each : state().inner().agreed().heard)
+        has_announced |= each.node == member.node && synod::detail::schema_of(each.known);
+      if (!has_announced) return member.node;
     }
     return {};
   }

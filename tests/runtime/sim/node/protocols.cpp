@@ -27,9 +27,9 @@ struct ruled_by_node_1 : raft::with<option::storage<any_log>, option::quorum<by_
 
 template <class Core>
 std::unique_ptr<running_service> start_chain(simulated_driver& host, service_setup const& setup) {
-  return std::make_unique<simulated_service<chain_machine, Core>>(
-      host, setup, chain_machine{setup.arguments, *setup.on_apply},
-      [](chain_machine const& machine) { return machine.state(); });
+  return std::make_unique<simulated_service<runtime::any_machine, Core>>(
+      host, setup, detail::erase_type<chain_machine>({setup.arguments, *setup.on_apply}),
+      [](runtime::any_machine const& machine) { return machine.value<chain_machine>().state(); });
 }
 std::unique_ptr<running_service> start_on_bytes(simulated_driver& host,
                                                 service_setup const& setup) {

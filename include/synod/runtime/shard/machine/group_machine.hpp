@@ -141,5 +141,8 @@ class group_sessions : public machine::sessions<group_machine> {
 template <>
 inline constexpr bool synod::detail::reads_snapshot_once<synod::runtime::sharding::group_machine> =
     true;
+template <>
+inline constexpr bool synod::detail::has_canonical_bytes<synod::runtime::sharding::group_machine> =
+    true;
 
 #include "synod/base/detail/restore_macros.inc"

@@ -202,7 +202,7 @@ class shard_replica final
                : std::nullopt;
   }
   static constexpr bool keeps_log_in_memory = true;
-  static constexpr bool is_typed = true;
+  static bool is_typed() noexcept { return true; }
   bool serves_under_alarm(byte_view request) const { return state().serves_under_alarm(request); }
   static node_id node_of(node_id member) noexcept { return sharding::node_of(member); }
   /// The backup of a full shard is above the quota.

@@ -34,8 +34,4 @@ struct shard_workers {
 
 }  // namespace synod::inline SYNOD_ABI::runtime::sharding
 
-template <>
-inline constexpr bool synod::runtime::has_canonical_bytes<synod::runtime::sharding::group_machine> =
-    true;
-
 #include "synod/base/detail/restore_macros.inc"
