@@ -19,6 +19,7 @@
 #include <vector>
 
 #include "synod/base/abi.hpp"
+#include "synod/base/compiler.hpp"
 #include "synod/base/random.hpp"
 #include "synod/base/reply.hpp"
 #include "synod/machine/detail/append.hpp"
@@ -219,6 +220,32 @@ using data_request =
                  resolve_transaction, abandon_transaction, renew_locks, forget_outcomes,
                  await_locks, locked_query, read_image, write_image, drop_image, stage_image,
                  pinned_image, hold_transaction, list_prepared, list_torn>;
+
+/// The encoding of a `data_request` that is a `plain_call` with one key, up to the call's bytes.
+/// Nearly all requests have this form, which is written and read in place.
+struct keyed_head {
+  std::uint8_t alternative = 0;
+  std::uint32_t shards = 0;
+  detail::length_field locks = 1;
+  bool has_key = true;
+  std::uint64_t key = 0;
+  bool is_exclusive = false;
+  detail::length_field call_bytes = 0;
+};
+inline constexpr std::size_t keyed_head_bytes = encoded_size(keyed_head{});
+
+SYNOD_FLATTEN inline void write_keyed_head(keyed_head const& head, std::byte* to) noexcept {
+  detail::byte_writer{to}.put(head);
+}
+/// Empty unless the whole request has that form.
+SYNOD_FLATTEN inline std::optional<keyed_head> read_keyed_head(byte_view request) noexcept {
+  if (request.size() < keyed_head_bytes) return std::nullopt;
+  keyed_head head;
+  if (!detail::byte_reader{request.first(keyed_head_bytes)}.get(head) || head.alternative != 0 ||
+      head.locks != 1 || !head.has_key || head.call_bytes != request.size() - keyed_head_bytes)
+    return std::nullopt;
+  return head;
+}
 
 /// Whether a `data_request` has a new call for the user's machine, or loads one. Backups have none,
 /// nor have the requests that end a transaction.

@@ -26,8 +26,13 @@ inline constexpr std::size_t request_number<Request, std::variant<All...>> =
 /// Passes each call of an encoded `data_request` to `adapt`. It reads the bytes in place, because a
 /// leader does this for every command.
 byte_string adapted_request(byte_view request, auto const& adapt) {
-  detail::byte_reader from{request};
   field_editor edited{request};
+  if (read_keyed_head(request)) {
+    byte_view const call = request.subspan(keyed_head_bytes);
+    edited.replace(call, adapt(call));
+    return edited.finish();
+  }
+  detail::byte_reader from{request};
   auto const skip = [&](auto... values) { return (from.get(values) && ...); };
   auto const for_each = [&](auto const& read) {
     detail::length_field count = 0;

@@ -57,8 +57,9 @@ class shard_state : public group_state {
     if (shard_versions::is_announcement(command))
       return machine_.apply_announcement(in, command, out);
     std::size_t size = 0;
-    if (auto plain = locks_.empty() ? without_locks(command) : std::nullopt) {
-      size = execute(in, *plain, out);
+    if (auto const plain = locks_.empty() ? without_locks(command) : std::nullopt) {
+      size = plain->shards == config().shards ? machine_.apply(in, plain->call, out)
+                                              : write_status(call_status::wrong_shard, out);
     } else {
       auto request = decode<data_request>(command);
       if (!request) return write_status(call_status::not_understood, out);
@@ -236,12 +237,22 @@ class shard_state : public group_state {
 
   shard_config const& config() const noexcept { return machine_.config(); }
 
+  struct lockless_call {
+    std::uint32_t shards = 0;
+    byte_view call;
+  };
   /// Reads a `plain_call` without allocating. Empty for other bytes.
-  SYNOD_FLATTEN static std::optional<plain_call> without_locks(byte_view command) noexcept {
+  SYNOD_FLATTEN static std::optional<lockless_call> without_locks(byte_view command) noexcept {
+    if (auto const head = read_keyed_head(command))
+      return lockless_call{head->shards, command.subspan(keyed_head_bytes)};
+    return skip_locks(command);
+  }
+  SYNOD_NOINLINE SYNOD_FLATTEN static std::optional<lockless_call> skip_locks(
+      byte_view command) noexcept {
     detail::byte_reader from{command};
     std::uint8_t alternative = 0;
     std::uint32_t locks = 0;
-    plain_call plain;
+    lockless_call plain;
     if (!from.get(alternative) || alternative != 0 || !from.get(plain.shards) || !from.get(locks))
       return std::nullopt;
     for (lock_request lock; locks != 0 && from.get(lock);) --locks;
