@@ -30,7 +30,12 @@ class memory_device : public log_device {
  public:
   void append(device_batch& batch) override {
     failed_ = failed_ || is_full_;
+    // Copying a small batch costs less than growing another buffer for the next.
+    std::vector<std::byte> buffer;
+    if (batch.frames.size() <= 4096)
+      buffer = std::exchange(batch.frames, std::vector(batch.frames));
     unsynced_.push_back(std::move(batch));
+    batch.frames = std::move(buffer);
   }
   void flush(instant now) override {
     flushed_ = durable_ + unsynced_.size();
