@@ -67,6 +67,11 @@ reply<T> run_blocking(scheduler& clock, Start&& start, std::source_location by) 
   return *std::move(outcome);
 }
 
+/// Otherwise Asio invokes it.
+template <class Handler, class T>
+concept direct_callback =
+    callback_for<Handler, T> && !requires { typename Handler::cancellation_slot_type; };
+
 /// Calls `start(options, completion<T>)`. `start` must own its arguments: a token may defer it.
 template <class T, class Start, class Token, class ForToken = operation_for_token<T>>
 auto run_operation(scheduler& clock, call_options const& options, Token&& token, Start&& start) {
@@ -74,8 +79,7 @@ auto run_operation(scheduler& clock, call_options const& options, Token&& token,
   if constexpr (std::same_as<handler, use_blocking>) {
     return detail::run_blocking<T>(
         clock, [&](completion<T> then) { start(options, std::move(then)); }, token.caller);
-  } else if constexpr (callback_for<handler, T> &&
-                       !requires { typename handler::cancellation_slot_type; }) {
+  } else if constexpr (direct_callback<handler, T>) {
     start(options, completion<T>{[then = std::make_shared<handler>(std::forward<Token>(token))](
                                      reply<T> response) { (*then)(std::move(response)); }});
   } else {

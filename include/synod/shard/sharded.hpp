@@ -71,8 +71,12 @@ class sharded : public shard_admin {
     static_assert(is_listed, "the machine does not name this in its list of `calls`");
     if constexpr (is_listed) {
       static_assert(sizeof(runtime::sharding::key_report<Call, key_source::call>) != 0);
-      return send(runtime::sharding::with_own_key(std::move(request)), options,
-                  std::forward<Token>(token));
+      if constexpr (runtime::sharding::declares_key<Call>) {
+        return send(std::as_const(request).shard_key(), std::move(request), options,
+                    std::forward<Token>(token));
+      } else {  // reported above
+        return send({}, std::move(request), options, std::forward<Token>(token));
+      }
     } else {
       return reply<void>{call_status::not_understood};
     }
@@ -86,8 +90,7 @@ class sharded : public shard_admin {
     static_assert(is_listed, "the machine does not name this in its list of `calls`");
     if constexpr (is_listed) {
       static_assert(sizeof(runtime::sharding::key_report<type, key_source::argument>) != 0);
-      return send(runtime::sharding::with_key(key, std::forward<Request>(request)), options,
-                  std::forward<Token>(token));
+      return send(key, std::forward<Request>(request), options, std::forward<Token>(token));
     } else {
       return reply<void>{call_status::not_understood};
     }
@@ -241,25 +244,40 @@ class sharded : public shard_admin {
           });
         });
   }
-  template <class Call, class Token>
-  auto send(keyed_call<Call>&& keyed, call_options const& options, Token&& token) const {
-    using response = answer_of<Machine, Call>;
-    observe(keyed);
-    return start<response>(
-        options, std::forward<Token>(token),
-        [one = std::move(keyed)](runner const& to, call_options const& rest,
-                                 detail::completion<response> then) {
-          if constexpr (runtime::sharding::lists_keys<Call>) {
-            if (!runtime::sharding::has_own_key(one)) return then(call_status::wrong_shard);
-          }
-          to.call(runtime::sharding::keyed_participant<Machine>(one, to.calls().shards(),
-                                                                action::apply),
-                  rest,
-                  [done = std::move(then)](call_status status, runtime::sharding::byte_view bytes) {
-                    status == call_status::done ? done(read_reply<Machine, Call>(bytes))
-                                                : done(status);
-                  });
-        });
+  /// `key` may point into `request`. Both are copied only for a token, which may start later.
+  template <class Request, class Token>
+  auto send(key_view key, Request&& request, call_options const& options, Token&& token) const {
+    using response = answer_of<Machine, std::remove_cvref_t<Request>>;
+    using handler = detail::completion<response>;
+    if (observer_ != nullptr)
+      runtime::sharding::call_reporter<Machine>{*observer_}.add(key.text, request);
+    if constexpr (std::same_as<std::decay_t<Token>, use_blocking>) {
+      return detail::run_blocking<response>(
+          runner_.calls().clock(),
+          [&](handler then) { submit_call(runner_, key.text, request, options, std::move(then)); },
+          token.caller);
+    } else if constexpr (detail::direct_callback<std::decay_t<Token>, response>) {
+      submit_call(runner_, key.text, request, options, std::forward<Token>(token));
+    } else {
+      return detail::run_operation<response>(
+          runner_.calls().clock(), options, std::forward<Token>(token),
+          [to = runner_, one = runtime::sharding::with_key(key, std::forward<Request>(request))](
+              call_options const& chosen, handler then) {
+            submit_call(to, one.key, one.call, chosen, std::move(then));
+          });
+    }
+  }
+  template <class Call, class Then>
+  static void submit_call(runner const& to, std::string_view key, Call const& call,
+                          call_options const& options, Then&& then) {
+    std::unique_ptr<runtime::sharding::keyed_waiter> waiter{
+        new runtime::sharding::typed_waiter<Machine, Call, std::decay_t<Then>>(
+            to, options, std::forward<Then>(then))};
+    if constexpr (runtime::sharding::lists_keys<Call>) {
+      if (!runtime::sharding::has_own_key(key, call))
+        return to.reject(std::move(waiter), call_status::wrong_shard);
+    }
+    to.submit(runtime::sharding::keyed_request_for<Machine>(key, call), std::move(waiter));
   }
   auto run(auto given, call_options const& options, auto&& token) const {
     auto arguments = runtime::sharding::keyed_arguments(std::move(given));

@@ -1,5 +1,9 @@
 // SPDX-License-Identifier: BSL-1.0
 // How calls find their shard's leader, and how they end.
+#include <stdexcept>
+#include <vector>
+
+#include "synod/runtime/shard/calls/gather.hpp"
 #include "tests/runtime/shard/net_rig.hpp"
 
 namespace net_test {
@@ -14,6 +18,11 @@ later_status start_waiting(board& client, std::string const& key,
   client.call(key, await_flag{key}, options,
               [status](reply<std::string> const& r) { *status = r.status(); });
   return status;
+}
+
+std::string broken_invariant_of(board const& client) {
+  char const* const name = runner_of(client).calls().broken_invariant();
+  return name != nullptr ? name : "";
 }
 
 TEST_CASE("router: one reachable node is enough, and direct connections are preferred") {
@@ -136,6 +145,109 @@ TEST_CASE("router: before the first map, calls time out, are cancelled or wait")
         call_status::too_large);
   rig.world.pass(seconds(1));
   CHECK((*patient == call_status::done));
+}
+
+TEST_CASE("router: a keyed head is the beginning of the plain call with that key") {
+  bool const is_exclusive = GENERATE(false, true);
+  byte_string const call = to_bytes(std::string{"call"});
+  byte_string const request = request_bytes(plain_call{7, {{lock_key("k"), is_exclusive}}, call});
+  keyed_head const head = read_keyed_head(request).value();
+  CHECK(head.shards == 7);
+  CHECK(head.key == lock_key("k"));
+  CHECK(head.is_exclusive == is_exclusive);
+  byte_string written(keyed_head_bytes);
+  write_keyed_head(head, written.data());
+  written.insert(written.end(), call.begin(), call.end());
+  CHECK(written == request);
+  for (std::size_t size = 0; size < request.size(); ++size)
+    CHECK_FALSE(read_keyed_head(byte_view{request}.first(size)));
+  CHECK_FALSE(read_keyed_head(request_bytes(plain_call{7, {{{}, is_exclusive}}, request})));
+  CHECK_FALSE(read_keyed_head(request_bytes(plain_call{7, {{1, true}, {2, true}}, call})));
+}
+
+TEST_CASE("router: calls whose key is locked queue for it, with their timeout and cancellation") {
+  net_rig rig;
+  rig.start({1, 2, 3});
+  board& client = rig.client();
+  REQUIRE(write_to(client, "other") == call_status::done);
+  transaction_runner const holder = runner_of(rig.client());
+  held_locks const held = *wait_for_step<held_locks>(holder, {}, [&](auto const& then) {
+    holder.lock({{shard_of("k", net_rig::shards), {{lock_key("k"), true}}}}, {}, then);
+  });
+  // Too large for the buffers that are kept, and for encoding outside the lock.
+  std::string const flag(GENERATE(1U, 100'000U), 'f');
+  std::optional<call_status> written;
+  std::string seen;
+  cancellation const stop;
+  client.call("k", await_flag{flag}, [&](reply<std::string> const& r) { seen = r ? *r : "no"; });
+  client.call("k", raise_flag{flag}, [&](reply<void> const& r) { written = r.status(); });
+  later_status const cancelled = start_waiting(client, "k", {.cancel = stop});
+  instant const began = rig.world.now();
+  CHECK(client.call("k", raise_flag{"late"}, {.timeout = milliseconds(300)}).status() ==
+        call_status::timed_out);
+  CHECK(rig.world.now() - began < milliseconds(400));
+  stop.cancel();
+  rig.world.pass(milliseconds(100));
+  CHECK((*cancelled == call_status::cancelled));
+  CHECK_FALSE(written);
+  CHECK(broken_invariant_of(client) == "");
+  held.release();
+  rig.world.pass(seconds(1));
+  CHECK((written == call_status::done));
+  CHECK(seen == flag);
+  CHECK(broken_invariant_of(client) == "");
+}
+
+TEST_CASE("router: keyed calls and posted tasks start in the order of calling") {
+  net_rig rig;
+  rig.start({1, 2, 3});
+  board& client = rig.client();
+  REQUIRE(write_to(client) == call_status::done);
+  std::vector<int> ended;
+  for (int i = 0; i < 6; ++i) {
+    auto note = [&ended, own = std::make_unique<int>(i)](reply<void> const&) {
+      ended.push_back(*own);
+    };
+    i % 2 == 0 ? client.call("k", raise_flag{"f"}, std::move(note))
+               : client.at("k").submit(raise_flag{"f"}, std::move(note));
+  }
+  CHECK(broken_invariant_of(client) == "");
+  rig.world.pass(seconds(1));
+  CHECK(ended == std::vector{0, 1, 2, 3, 4, 5});
+}
+
+TEST_CASE("router: a posted task that throws or stops the client loses no keyed call") {
+  net_rig rig;
+  rig.start({1, 2, 3});
+  board& client = rig.client();
+  REQUIRE(write_to(client) == call_status::done);
+  bool const stops = GENERATE(false, true);
+  runner_of(client).calls().post({}, [&](call_status) {
+    if (!stops) throw std::runtime_error{"task"};
+    rig.kill_newest();
+  });
+  later_status const status = start_waiting(client, "k");
+  if (!stops) CHECK_THROWS_AS(rig.world.pass(seconds(1)), std::runtime_error);
+  CHECK(broken_invariant_of(client) == "");
+  rig.world.pass(seconds(1));
+  CHECK((*status == (stops ? call_status::not_running : call_status::done)));
+  CHECK(broken_invariant_of(client) == "");
+}
+
+TEST_CASE("router: a keyed call without time, after a cancellation or at a stop is not sent") {
+  net_rig rig;
+  rig.start({1, 2, 3});
+  board& client = rig.client();
+  REQUIRE(write_to(client) == call_status::done);
+  cancellation const stop;
+  stop.cancel();
+  CHECK(client.call("k", raise_flag{}, {.timeout = duration{}}).status() == call_status::timed_out);
+  CHECK(client.call("k", raise_flag{}, {.cancel = stop}).status() == call_status::cancelled);
+  later_status const in_inbox = start_waiting(client, "k");
+  rig.kill_newest();
+  CHECK((*in_inbox == call_status::not_running));
+  CHECK((*start_waiting(client, "k") == call_status::not_running));
+  CHECK(broken_invariant_of(client) == "");
 }
 
 }  // namespace

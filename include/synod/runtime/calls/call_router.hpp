@@ -32,6 +32,7 @@ class call_usage {
   explicit call_usage(bool separates_queries) noexcept : separates_queries_(separates_queries) {}
 
   std::size_t calls() const noexcept { return pools_[0].calls + pools_[1].calls; }
+  std::size_t bytes() const noexcept { return pools_[0].bytes + pools_[1].bytes; }
   /// Counts the call. Returns whether `1 / parts` of `scale` times the limits had room for it.
   bool take(outstanding_call const& call, call_limits const& limits, std::uint64_t parts = 1,
             std::uint64_t scale = 1) noexcept {
@@ -115,8 +116,8 @@ class basic_call_router {
 
   // --- from any thread ---
 
-  /// Encodes a call for group 0, whose `outstanding_calls::finished` will have it. These three
-  /// return false after `close`.
+  /// Encodes a call for group 0, whose `outstanding_calls::finished` will have it. Whatever
+  /// adds to the inbox returns false after `close`.
   bool submit(synod::detail::untyped_call const& call, synod::detail::call_type const& type,
               synod::detail::call_listener listener) {
     outstanding_call what{type.how(), {}, call.order, 0, type.size(call.call), listener, &type};
@@ -124,14 +125,8 @@ class basic_call_router {
     call_status verdict = admit(what);
     if (call.timeout == duration{}) verdict = call_status::timed_out;
     std::size_t const size = verdict == call_status::done ? what.bytes : 0;
-    // A small call is encoded outside the lock. For a large one, a copy would hold it as long.
-    thread_local std::vector<std::byte> bytes;
-    bool const is_small = size <= max_copied_bytes;
-    if (is_small && bytes.size() < size) bytes.resize(size);
-    if (is_small && size != 0) type.write(call.call, bytes);
-    auto const write = [&](std::span<std::byte> to) {
-      is_small ? void(std::copy_n(bytes.data(), size, to.data())) : void(type.write(call.call, to));
-    };
+    auto const write =
+        prepare_write(size, [&](std::span<std::byte> to) { type.write(call.call, to); });
     {
       std::lock_guard const lock(mutex_);
       if (is_closed_) {
@@ -148,6 +143,17 @@ class basic_call_router {
     wake();  // unlocked, or the router's thread would wake only to block on the mutex
     return true;
   }
+  /// With `shares`: `encode(span)` writes the `call.bytes` of a call for `take_submitted`. Its
+  /// group's share decides whether there is room, so it counts against the limits only from `add`.
+  bool submit(std::uint32_t group, outstanding_call const& call, auto const& encode) {
+    std::size_t const size = call.bytes <= limits_.max_call_bytes ? call.bytes : 0;
+    auto const write = prepare_write(size, encode);
+    return to_inbox([&] {
+      inbox_.calls.push_written(size, write, call, call_status::done, duration{}, group);
+      inbox_.unadmitted_bytes += size;
+      ++submissions_;
+    });
+  }
   /// Calls `push` under the lock, which also covers `wake`: whoever hears of the outcome may
   /// destroy the router at once.
   bool to_inbox(auto const& push) {
@@ -157,6 +163,8 @@ class basic_call_router {
     wake();
     return true;
   }
+  /// Only inside `to_inbox`: how many calls have ever been submitted with a group.
+  std::uint64_t submissions() const noexcept { return submissions_; }
   bool post(std::function<void()> task) {
     return to_inbox([&] { inbox_.tasks.push_back(std::move(task)); });
   }
@@ -212,7 +220,8 @@ class basic_call_router {
   bool take_inbox(instant now) {
     return take_inbox(now, [] {});
   }
-  /// `take_more` runs under the lock, for what the owner has added by `to_inbox`.
+  /// `take_more` runs under the lock, for what the owner has added by `to_inbox`. With `shares`,
+  /// the calls are left for `take_submitted`, which must have taken all earlier ones.
   bool take_inbox(instant now, auto const& take_more) {
     {
       std::lock_guard const lock(mutex_);
@@ -221,7 +230,7 @@ class basic_call_router {
       take_more();
     }
     for (auto const& task : std::exchange(taken_.tasks, {})) task();
-    for (; !taken_.calls.empty(); taken_.calls.pop()) {
+    for (; !has_shares_ && !taken_.calls.empty(); taken_.calls.pop()) {
       submitted next = taken_.calls.front();
       next.call.since = now;
       next.call.until = now + next.timeout;
@@ -243,6 +252,25 @@ class basic_call_router {
     return !scopes.empty();
   }
 
+  /// Whether `take_submitted` has a call among the first `limit` of all `submissions`.
+  bool has_submitted(std::uint64_t limit = UINT64_MAX) const noexcept {
+    return !taken_.calls.empty() && taken_submissions_ < limit;
+  }
+  /// Calls `each(group, call, bytes)` for those, in order. It may not take the inbox. A call that
+  /// is too large has no bytes, and `add` rejects it.
+  void take_submitted(std::uint64_t limit, auto const& each) {
+    while (has_submitted(limit)) {
+      submitted next = taken_.calls.front();
+      std::span<std::byte const> const bytes = taken_.calls.front_bytes();
+      taken_.calls.pop();  // the bytes stay until the next swap
+      ++taken_submissions_;
+      each(next.group, next.call, bytes);
+    }
+    // No limit has bounded these calls, so the memory of a burst is not kept.
+    if (!has_submitted() && std::exchange(taken_.unadmitted_bytes, 0) > limits_.max_waiting_bytes)
+      taken_.calls = {};
+  }
+
   bool is_delivering() const noexcept { return !delivering_.empty(); }
   /// Calls `each(finished_call, response)`, which may throw or deliver in turn. Calls that finish
   /// meanwhile wait for the next time, so a handler that retries cannot spin here.
@@ -256,22 +284,59 @@ class basic_call_router {
     }
   }
 
+  /// Null, or the name of a broken invariant. Between turns.
+  char const* broken_invariant() const {
+    std::size_t calls = 0;
+    std::size_t bytes = 0;
+    for (auto const& [scope, each] : routes_) {
+      if (each->first_scope_ != scope) return "call_router: routes are keyed by their first scope";
+      calls += each->share_.calls();
+      bytes += each->share_.bytes();
+    }
+    if (has_shares_ && (calls != usage_.calls() || bytes != usage_.bytes()))
+      return "call_router: the shares add up to the usage";
+    if (!has_shares_ && has_submitted()) return "call_router: a sole route takes all calls";
+    std::lock_guard const lock(mutex_);
+    if (is_closed_ && !is_woken_) return "call_router: a closed router requests no turn";
+    if (!has_shares_) return nullptr;
+    bool const has_calls = !inbox_.calls.empty();
+    if ((has_calls || !inbox_.tasks.empty() || !inbox_.cancelled.empty()) && !is_woken_)
+      return "call_router: a turn is requested for the inbox";
+    if ((has_calls || has_submitted()) != (taken_submissions_ < submissions_))
+      return "call_router: each submitted call is taken once";
+    return nullptr;
+  }
+
  private:
   struct submitted {
     outstanding_call call;
     call_status verdict = call_status::done;
     duration timeout;
+    std::uint32_t group = 0;
   };
   struct inbox {
     byte_queue<submitted> calls;
     std::vector<std::function<void()>> tasks;
     std::vector<std::uint64_t> cancelled;
+    std::size_t unadmitted_bytes = 0;  // of the calls that were submitted with a group
   };
 
   static constexpr std::size_t max_copied_bytes = std::size_t{16} << 10;
   /// Above them, a scope has the low 16 bits of its group.
   static constexpr int scope_bits = 48;
   static constexpr std::uint64_t scope_mask = (std::uint64_t{1} << scope_bits) - 1;
+
+  /// Returns the function that writes a call into the inbox. A small call is encoded now, outside
+  /// the lock. For a large one, a copy would hold the lock as long.
+  static auto prepare_write(std::size_t size, auto const& encode) {
+    thread_local std::vector<std::byte> bytes;
+    bool const is_small = size <= max_copied_bytes;
+    if (is_small && bytes.size() < size) bytes.resize(size);
+    if (is_small && size != 0) encode(std::span{bytes});
+    return [is_small, from = bytes.data(), encode](std::span<std::byte> to) {
+      is_small ? void(std::copy_n(from, to.size(), to.data())) : void(encode(to));
+    };
+  }
 
   std::uint64_t next_scope() noexcept { return 1 + scopes_++ % (scope_mask - 1); }
 
@@ -291,15 +356,19 @@ class basic_call_router {
   call_limits limits_;
   bool has_shares_;
   std::function<void()> wake_;
-  call_usage usage_;
-  mutable std::mutex mutex_;  // guards the next two
+  call_usage usage_;          // with `shares`, the sum of the routes' shares
+  mutable std::mutex mutex_;  // guards the next three
   inbox inbox_;
+  std::uint64_t submissions_ = 0;  // `taken_submissions_`, and the calls in `inbox_` and `taken_`
   bool is_closed_ = false;
+  // Set once closed, and with `shares` while the inbox is not empty. Without, `submit` sets it
+  // later.
   std::atomic<bool> is_woken_{false};
   std::atomic<std::uint64_t> scopes_{0};
   std::map<std::uint64_t, route*> routes_;  // by their first scope
   std::uint64_t overload_rejections_ = 0;
-  inbox taken_;
+  inbox taken_;  // empty between turns, except for calls that `take_submitted` has left
+  std::uint64_t taken_submissions_ = 0;
   byte_queue<finished_call> delivering_;
 };
 using call_router = basic_call_router<>;

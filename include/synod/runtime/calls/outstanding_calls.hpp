@@ -215,6 +215,11 @@ class outstanding_calls {
 
   /// Those without a `handler`, the oldest first; to be taken by who drives this.
   byte_queue<finished_call>& finished() noexcept { return all_.outcomes.finished; }
+  /// Only inside `reply_handler::on_reply` with `done`: the bytes with which the call was added.
+  std::span<std::byte const> reported_request() const noexcept {
+    slot const& one = all_.slots[all_.last_finished];
+    return one.what == slot_kind::query ? std::span<std::byte const>{one.bytes} : one.command();
+  }
 
  private:
   using slot = outstanding::slot;

@@ -39,6 +39,7 @@ class alarm_queue {
       is_set_ = true;
       queue_.update_timer();
     }
+    bool is_set() const noexcept { return is_set_; }
     void cancel() {
       if (!is_set_) return;
       unlink();

@@ -11,8 +11,10 @@
 #include <string_view>
 #include <utility>
 #include <variant>
+#include <vector>
 
 #include "synod/runtime/shard/base/shard_calls.hpp"
+#include "synod/runtime/shard/base/shard_key.hpp"
 #include "synod/runtime/shard/machine/shard_state.hpp"
 
 namespace synod::test::shard_sim {
@@ -88,6 +90,15 @@ class tapped_calls final : public shard_calls {
       : inner_(inner), delay_of_(std::move(delay_of)) {}
 
   detail::scheduler& clock() override { return inner_.clock(); }
+  /// Declines a call that is to be held back, which then comes to `send`.
+  std::unique_ptr<keyed_waiter> submit(keyed_request const& request,
+                                       std::unique_ptr<keyed_waiter> waiter) override {
+    if (shards() == 0) return waiter;
+    duration const delay = delay_of_(shard_of_lock(request.key, shards()), "call");
+    if (delay == duration{}) return inner_.submit(request, std::move(waiter));
+    call_delays_.push_back(delay);
+    return waiter;
+  }
   void post(call_options const& options, std::function<void(call_status)> then) override {
     inner_.post(options, std::move(then));
   }
@@ -97,7 +108,7 @@ class tapped_calls final : public shard_calls {
   void send(group_id group, delivery how, byte_view request, call_options const& options,
             response_handler then) override {
     duration const delay =
-        group == metadata_group ? duration{} : delay_of_(group, step_of(request));
+        group == metadata_group ? duration{} : take_delay(group, step_of(request));
     if (delay == duration{}) return inner_.send(group, how, request, options, std::move(then));
     clock().start_timer(
         clock().now() + delay,
@@ -106,10 +117,19 @@ class tapped_calls final : public shard_calls {
                  : then(call_status::not_running, {});
         });
   }
+  char const* broken_invariant() const override { return inner_.broken_invariant(); }
 
  private:
+  duration take_delay(group_id group, std::string_view step) {
+    if (step != "call" || call_delays_.empty()) return delay_of_(group, step);
+    duration const delay = call_delays_.back();
+    call_delays_.pop_back();
+    return delay;
+  }
+
   shard_calls& inner_;
   delay_function delay_of_;
+  std::vector<duration> call_delays_;  // of the declined calls
 };
 
 }  // namespace synod::test::shard_sim

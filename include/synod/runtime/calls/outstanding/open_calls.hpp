@@ -63,7 +63,8 @@ class open_calls {
   call_outcomes outcomes;
   std::uint32_t firsts = 0;  ///< slots of `slot_kind::first`
   std::uint64_t responses = 0;
-  instant sent_at;  ///< the time of the last `send`
+  instant sent_at;                ///< the time of the last `send`
+  std::size_t last_finished = 0;  ///< a slot; it is still in use while its call is reported
 
   bool is_settled() const noexcept { return firsts == 0 && !sessions.is_closing(); }
   /// Whether an earlier call of its order is unfinished.
@@ -140,6 +141,7 @@ class open_calls {
 
   void finish(std::size_t which, call_status status, std::span<std::byte const> response = {}) {
     slot& one = slots[which];
+    last_finished = which;
     outcomes.report(one.call, status, response);
     if (orders.of(which) != nullptr) {
       std::size_t before = one.is_numbered ? orders.previous(which) : none;

@@ -5,6 +5,7 @@
 #include "synod/base/detail/suspend_macros.inc"
 
 #include <algorithm>
+#include <atomic>
 #include <cstddef>
 #include <cstdint>
 #include <functional>
@@ -13,6 +14,7 @@
 #include <memory>
 #include <optional>
 #include <span>
+#include <tuple>
 #include <utility>
 #include <vector>
 
@@ -20,6 +22,8 @@
 #include "synod/runtime/calls/call_router.hpp"
 #include "synod/runtime/node/alarm_queue.hpp"
 #include "synod/runtime/shard/base/shard_calls.hpp"
+#include "synod/runtime/shard/base/shard_key.hpp"
+#include "synod/runtime/shard/base/transaction_messages.hpp"
 #include "synod/runtime/shard/calls/shard_route.hpp"
 
 namespace synod::inline SYNOD_ABI::runtime::sharding {
@@ -48,12 +52,38 @@ class shard_router final : public shard_calls, public std::enable_shared_from_th
   std::size_t waiting_calls() const noexcept { return router_.waiting_calls(); }
   std::uint64_t overload_rejections() const noexcept { return router_.overload_rejections(); }
 
+  std::unique_ptr<keyed_waiter> submit(keyed_request const& request,
+                                       std::unique_ptr<keyed_waiter> waiter) override {
+    std::uint32_t const shards = shards_;
+    if (shards == 0 || clock_.is_inherited()) return waiter;
+    if (waiter->options.timeout) waiter->submitted_at = clock_.now();
+    auto const encode = [&request, shards](std::span<std::byte> to) {
+      write_keyed_head({.shards = shards,
+                        .key = request.key,
+                        .is_exclusive = request.is_command,
+                        .call_bytes = static_cast<detail::length_field>(request.size)},
+                       to.data());
+      request.write(request.call, to.subspan(keyed_head_bytes));
+    };
+    outstanding_call const call{
+        .how = request.is_command ? delivery::exactly_once : delivery::question,
+        .until = {},
+        .bytes = keyed_head_bytes + request.size,
+        .listener = {waiter.get()}};
+    if (!router_.submit(shard_of_lock(request.key, shards), call, encode)) return waiter;
+    std::ignore = waiter.release();  // the call owns it until `deliver_keyed`
+    return nullptr;
+  }
+
   void post(call_options const& options, std::function<void(call_status)> then) override {
     if (clock_.is_inherited()) return then(call_status::not_running);
     std::list<posted_task> task;
     task.push_back({options, std::move(then), {}, {}});
-    if (!router_.to_inbox([&] { arriving_.splice(arriving_.end(), task); }))
-      task.front().then(call_status::not_running);
+    auto const push = [&] {
+      task.front().earlier_submissions = router_.submissions();
+      arriving_.splice(arriving_.end(), task);
+    };
+    if (!router_.to_inbox(push)) task.front().then(call_status::not_running);
   }
 
   void send(group_id group, delivery how, byte_view request, call_options const& options,
@@ -64,23 +94,31 @@ class shard_router final : public shard_calls, public std::enable_shared_from_th
   void send_ordered(group_id group, delivery how, byte_view request, call_options const& options,
                     std::uint64_t order, response_handler then) override {
     if (is_stopped_) return then(call_status::not_running, {});
-    duration const timeout = timeout_of(options);
     outstanding_call call{.how = how,
-                          .until = node_.now() + timeout,
+                          .until = {},
                           .order = order,
                           .bytes = request.size(),
-                          .id = add_waiter(std::move(then)),
-                          .leeway = call_router::leeway_of(timeout)};
-    if (call_status const verdict = check(group, options); verdict != call_status::done)
-      return finish(call, verdict, {});
-    lane& to = lane_of(group);
-    mark_due(to);
-    if (options.cancel) {
-      call.scope = router_.new_scope(to);
-      waiter_of(call.id).link =
-          options.cancel->subscribe([this, scope = call.scope] { router_.cancel(scope); });
+                          .id = add_waiter(std::move(then))};
+    start(group, call, request, options, node_.now(), waiter_of(call.id).link);
+  }
+
+  char const* broken_invariant() const override {
+    for (auto const& [group, each] : lanes_) {
+      if (!is_group(group)) return "shard_router: each route is for a group of the map";
+      if (each.is_due && std::ranges::find(due_, group) == due_.end())
+        return "shard_router: due routes are listed";
     }
-    router_.add(to, call, request, shards_);
+    std::size_t const waiting = waiters_.size() - free_waiters_.size() + keyed_waiters_;
+    bool const has_outcomes = router_.is_delivering() || !ended_.empty();
+    if (has_outcomes ? waiting <= waiting_calls() : waiting != waiting_calls())
+      return "shard_router: each waiter has one call or one outcome";
+    if (awaiting_map_.size() > router_.limits().max_calls)
+      return "shard_router: at most max_calls tasks wait for the map";
+    if (is_stopped_ && (waiting != 0 || !lanes_.empty() || has_work() || !awaiting_map_.empty()))
+      return "shard_router: nothing outlasts the stop";
+    if ((has_work() || !awaiting_map_.empty()) && !turn_.is_set())
+      return "shard_router: a turn is scheduled for what is pending";
+    return router_.broken_invariant();
   }
 
   /// The groups whose calls have found no leader for at least `span`.
@@ -106,7 +144,7 @@ class shard_router final : public shard_calls, public std::enable_shared_from_th
   /// There is a new map or a new connection.
   void on_new_routes() {
     if (is_stopped_ || links_.map() == nullptr) return;
-    if (std::exchange(shards_, links_.map()->shards()) == 0) turn_.set({});
+    if (shards_.exchange(links_.map()->shards()) == 0) turn_.set({});
     for (auto& [group, each] : lanes_) {
       if (each.retry_now()) mark_due(each);
     }
@@ -142,6 +180,7 @@ class shard_router final : public shard_calls, public std::enable_shared_from_th
     take_inbox();
     posted_.splice(posted_.begin(), awaiting_map_);
     router_.end_calls();
+    start_submitted();
     lanes_.clear();
     due_.clear();
     turn_.cancel();
@@ -177,7 +216,7 @@ class shard_router final : public shard_calls, public std::enable_shared_from_th
     instant last_used;
     bool is_due = false;
   };
-  struct waiter {
+  struct send_waiter {
     response_handler then;
     subscription link;
   };
@@ -186,6 +225,7 @@ class shard_router final : public shard_calls, public std::enable_shared_from_th
     std::function<void(call_status)> then;
     instant deadline;
     subscription link;
+    std::uint64_t earlier_submissions = 0;  // they start first
   };
 
   duration timeout_of(call_options const& options) const {
@@ -196,15 +236,54 @@ class shard_router final : public shard_calls, public std::enable_shared_from_th
     return options.cancel && options.cancel->is_cancelled();
   }
 
+  bool is_group(group_id group) const noexcept {
+    return group < shards_ || group == metadata_group;
+  }
   call_status check(group_id group, call_options const& options) const {
+    if (is_stopped_) return call_status::not_running;
     if (is_cancelled(options)) return call_status::cancelled;
     if (timeout_of(options) == duration{}) return call_status::timed_out;
     if (shards_ == 0) return call_status::shard_unavailable;
-    return group >= shards_ && group != metadata_group ? call_status::wrong_shard
-                                                       : call_status::done;
+    return is_group(group) ? call_status::done : call_status::wrong_shard;
   }
   lane& lane_of(group_id group) { return lanes_.try_emplace(group, *this, group).first->second; }
-  waiter& waiter_of(ticket id) { return waiters_[static_cast<std::size_t>(id.value)]; }
+  send_waiter& waiter_of(ticket id) { return waiters_[static_cast<std::size_t>(id.value)]; }
+  /// Null for a call of `send`, which has a `send_waiter` instead.
+  static keyed_waiter* keyed_waiter_of(outstanding_call const& call) noexcept {
+    return static_cast<keyed_waiter*>(call.listener.who);
+  }
+
+  /// Passes the call to its route, or ends it. No handler runs in here.
+  void start(group_id group, outstanding_call& call, byte_view request, call_options const& options,
+             instant now, subscription& cancel_link) {
+    duration const timeout = timeout_of(options);
+    call.until = now + timeout;
+    call.leeway = call_router::leeway_of(timeout);
+    if (call_status const verdict = check(group, options); verdict != call_status::done)
+      return finish(call, verdict, {});
+    lane& to = lane_of(group);
+    mark_due(to);
+    if (options.cancel) {
+      call.scope = router_.new_scope(to);
+      cancel_link =
+          options.cancel->subscribe([this, scope = call.scope] { router_.cancel(scope); });
+    }
+    router_.add(to, call, request, shards_);
+  }
+  /// Starts those of the first `limit` submissions that were taken from the inbox. The time that a
+  /// call has spent there is deducted from an explicit timeout.
+  void start_submitted(std::uint64_t limit = UINT64_MAX) {
+    if (!router_.has_submitted(limit)) return;
+    instant const now = node_.now();
+    instant const callers_now = clock_.now();
+    router_.take_submitted(limit, [&](group_id group, outstanding_call& call, byte_view request) {
+      keyed_waiter& own = *keyed_waiter_of(call);
+      ++keyed_waiters_;
+      if (auto& timeout = own.options.timeout)
+        timeout = (own.submitted_at + *timeout) - callers_now;
+      start(group, call, request, own.options, now, own.cancel_link);
+    });
+  }
 
   ticket add_waiter(response_handler then) {
     if (free_waiters_.empty()) {
@@ -237,19 +316,23 @@ class shard_router final : public shard_calls, public std::enable_shared_from_th
     if (!is_stopped_) take_inbox();
     run_posted();
     if (is_stopped_) return;
+    start_submitted();
     now_ = node_.now();
     for (group_id const group : std::exchange(due_, {})) poll(group);
   }
 
+  bool has_work() const noexcept {
+    return router_.has_submitted() || router_.is_delivering() || !posted_.empty() ||
+           !ended_.empty() || !due_.empty();
+  }
   void end_turn() {
     if (is_stopped_) return;
-    if (router_.is_woken() || router_.is_delivering() || !posted_.empty() || !ended_.empty() ||
-        !due_.empty())
-      turn_.set({});
+    if (router_.is_woken() || has_work()) turn_.set({});
     if (!awaiting_map_.empty()) turn_.set(next_expiry_);
   }
 
   void take_inbox() {
+    start_submitted();  // some are left if a posted task has thrown, or is stopping the router
     bool const has_cancelled =
         router_.take_inbox(now_, [this] { posted_.splice(posted_.end(), arriving_); });
     if (shards_ != 0 || has_cancelled || next_expiry_ <= node_.now()) {
@@ -265,6 +348,7 @@ class shard_router final : public shard_calls, public std::enable_shared_from_th
         awaiting_map_.splice(awaiting_map_.end(), posted_, posted_.begin());
         continue;
       }
+      start_submitted(posted_.front().earlier_submissions);
       auto const then = std::move(posted_.front().then);
       posted_.pop_front();
       then(*status);
@@ -307,6 +391,11 @@ class shard_router final : public shard_calls, public std::enable_shared_from_th
       status = rejection_.value_or(call_status::shard_unavailable);
       if (!rejection_ && !is_stopped_) links_.on_unavailable(from.group);
     }
+    keyed_waiter* const keyed = keyed_waiter_of(call);
+    if (keyed != nullptr && std::ranges::equal(response, locked_response)) {
+      keyed->is_locked = true;
+      response = from.calls.reported_request();  // the only copy
+    }
     finish(call, status, response);
   }
 
@@ -317,11 +406,22 @@ class shard_router final : public shard_calls, public std::enable_shared_from_th
   void deliver() {
     std::vector<std::byte> response;  // a handler may deliver in turn
     router_.deliver(ended_, [&](finished_call const& ended, byte_view bytes) {
+      if (keyed_waiter_of(ended.what) != nullptr) return deliver_keyed(ended, bytes);
       response.assign(bytes.begin(), bytes.end());
       response_handler const then = std::exchange(waiter_of(ended.what.id), {}).then;
       free_waiters_.push_back(ended.what.id);
       then(ended.status, response);
     });
+  }
+  void deliver_keyed(finished_call const& ended, byte_view bytes) {
+    keyed_waiter& own = *keyed_waiter_of(ended.what);
+    std::unique_ptr<keyed_waiter> owner{&own};
+    --keyed_waiters_;
+    own.cancel_link.reset();
+    if (!own.is_locked) return own.finish(ended.status, bytes);
+    if (is_stopped_) return own.finish(call_status::not_running, {});
+    own.options.timeout = ended.what.until - node_.now();
+    own.on_locked(std::move(owner), bytes);
   }
 
   runtime::alarm_queue& node_;
@@ -330,20 +430,23 @@ class shard_router final : public shard_calls, public std::enable_shared_from_th
   call_router router_;
   splitmix64 random_;
 
-  bool is_stopped_ = false;
+  bool is_stopped_ = false;          // then there is no route, waiter, task or outcome
   std::list<posted_task> arriving_;  // under the lock of the inbox
   std::list<posted_task> posted_;
-  std::list<posted_task> awaiting_map_;
-  instant next_expiry_;  // in `awaiting_map_`
-  std::uint32_t shards_ = 0;
-  std::map<group_id, lane> lanes_;
-  std::vector<group_id> due_;
-  std::vector<waiter> waiters_;
+  std::list<posted_task> awaiting_map_;    // at most `max_calls`
+  instant next_expiry_;                    // in `awaiting_map_`
+  std::atomic<std::uint32_t> shards_ = 0;  // 0 until the first map; `submit` reads it in any thread
+  std::map<group_id, lane> lanes_;         // only for groups of the map
+  std::vector<group_id> due_;              // includes each lane that `is_due`
+  // Each waiter in use, and each of the `keyed_waiters_`, has one call in a route or one outcome
+  // that awaits delivery.
+  std::vector<send_waiter> waiters_;
   std::vector<ticket> free_waiters_;
-  byte_queue<finished_call> ended_;
+  std::size_t keyed_waiters_ = 0;
+  byte_queue<finished_call> ended_;  // with the response, or the request if its key is locked
   std::optional<call_status> rejection_;
   instant now_;
-  runtime::alarm_queue::alarm turn_;
+  runtime::alarm_queue::alarm turn_;  // set while `has_work`, or a task awaits the map
 };
 
 }  // namespace synod::inline SYNOD_ABI::runtime::sharding

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSL-1.0
-// Isolated calls and transactions, as bytes. Used only in the client's thread.
+// Isolated calls and transactions, as bytes. Used in the client's thread unless noted.
 #pragma once
 
 #include "synod/base/detail/suspend_macros.inc"
@@ -7,18 +7,14 @@
 #include <algorithm>
 #include <cstdint>
 #include <memory>
-#include <string_view>
 #include <utility>
 #include <vector>
 
 #include "synod/base/abi.hpp"
-#include "synod/hash/xxh3.hpp"
+#include "synod/runtime/shard/base/shard_key.hpp"
 #include "synod/runtime/shard/transactions/running_transaction.hpp"
 
 namespace synod::inline SYNOD_ABI::runtime::sharding {
-
-/// Keys with equal hashes share a lock, which is safe.
-inline std::uint64_t lock_key(std::string_view key) noexcept { return xxh3::hash(key, 0); }
 
 inline running_transaction::handler as_transaction_handler(detail::completion<responses> then) {
   return [done = std::move(then)](commit_protocol::ending how, responses results) {
@@ -76,6 +72,26 @@ class transaction_runner {
     });
   }
 
+  /// From any thread. A call that the router takes comes back only for `queue_for_lock`.
+  void submit(keyed_request const& request, std::unique_ptr<keyed_waiter> waiter) const {
+    if (auto declined = calls().submit(request, std::move(waiter)))
+      post_call(request, std::move(declined));
+  }
+  /// From any thread: ends the call in the client's thread.
+  void reject(std::shared_ptr<keyed_waiter> const& waiter, call_status why) const {
+    calls().post(waiter->options, [waiter, why](call_status status) {
+      waiter->finish(status == call_status::done ? why : status, {});
+    });
+  }
+  /// Continues the call of `keyed_waiter::on_locked`.
+  void queue_for_lock(byte_view request, std::shared_ptr<keyed_waiter> const& waiter) const {
+    keyed_head const head = read_keyed_head(request).value();
+    byte_view const call = request.subspan(keyed_head_bytes);
+    enqueue({sole_participant(head.key, head.is_exclusive, {call.begin(), call.end()}),
+             waiter->options, calls().clock().now() + waiter->options.timeout.value(),
+             handler_of(waiter)});
+  }
+
   /// A `query` or an `apply`. It queues for its locks only if they are taken.
   void call(participant one, call_options const& options, shard_calls::response_handler then,
             delivery of_write = delivery::exactly_once) const {
@@ -106,6 +122,27 @@ class transaction_runner {
     shard_calls::response_handler then;
     delivery of_write = delivery::exactly_once;
   };
+
+  participant sole_participant(std::uint64_t key, bool is_command, byte_string call) const {
+    return {shard_of_lock(key, calls().shards()),
+            {lock_request{key, is_command}},
+            is_command ? action::apply : action::query,
+            std::move(call)};
+  }
+  static shard_calls::response_handler handler_of(std::shared_ptr<keyed_waiter> const& waiter) {
+    return [waiter](call_status status, byte_view response) { waiter->finish(status, response); };
+  }
+  /// The request names the number of shards, so until that is known the call waits as a task.
+  void post_call(keyed_request const& request, std::shared_ptr<keyed_waiter> const& waiter) const {
+    byte_string encoded(request.size);
+    request.write(request.call, encoded);
+    post(waiter->options, [self = *this, waiter, key = request.key, is_command = request.is_command,
+                           bytes = std::move(encoded)](call_status status,
+                                                       call_options const& rest) mutable {
+      if (status != call_status::done) return waiter->finish(status, {});
+      self.call(self.sole_participant(key, is_command, std::move(bytes)), rest, handler_of(waiter));
+    });
+  }
 
   /// Several whole shards are rarely free at the same moment, so such work queues from the start.
   std::shared_ptr<running_transaction> make(std::vector<participant> work) const {

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSL-1.0
-// Encodes the arguments of `transact`, and decodes their responses.
+// Encodes keyed calls and the arguments of `transact`, and decodes their responses.
 #pragma once
 
 #include "synod/base/detail/suspend_macros.inc"
@@ -7,6 +7,7 @@
 #include <concepts>
 #include <cstddef>
 #include <cstdint>
+#include <memory>
 #include <string_view>
 #include <tuple>
 #include <type_traits>
@@ -21,6 +22,7 @@
 #include "synod/runtime/shard/machine/transaction_hooks.hpp"
 #include "synod/runtime/shard/transactions/call_observer.hpp"
 #include "synod/runtime/shard/transactions/transaction_runner.hpp"
+#include "synod/service/call_type.hpp"
 
 namespace synod::inline SYNOD_ABI::runtime::sharding {
 
@@ -87,11 +89,40 @@ consteval detail::sharded_call_hook::id participant_mistake(
                              sharding::participant_mistake<Machine>(std::type_identity<Each>{})...);
 }
 
-/// False if the call names a key that `one.key` does not lock.
+/// False if the call names a key that `own` does not lock.
 template <class Call>
-bool has_own_key(keyed_call<Call> const& one) {
-  return sharding::all_keys(one.call, [&](std::string_view key) { return key == one.key; });
+bool has_own_key(std::string_view own, Call const& call) {
+  return sharding::all_keys(call, [&](std::string_view key) { return key == own; });
 }
+
+/// The result refers to `call`.
+template <class Machine, class Call>
+keyed_request keyed_request_for(std::string_view key, Call const& call) {
+  return {lock_key(key), !question_of<Call, Machine>, std::addressof(call),
+          detail::typed_call<Machine, Call>::size(std::addressof(call)),
+          &detail::typed_call<Machine, Call>::write};
+}
+
+/// Passes the `reply` to a `Then`.
+template <class Machine, class Call, class Then>
+class typed_waiter final : public keyed_waiter {
+ public:
+  template <class Given>
+  typed_waiter(transaction_runner runner, call_options const& chosen, Given&& then)
+      : keyed_waiter(chosen), runner_(std::move(runner)), then_(std::forward<Given>(then)) {}
+
+  void finish(call_status status, byte_view response) override {
+    using typed_reply = reply<answer_of<Machine, Call>>;
+    then_(status == call_status::done ? read_reply<Machine, Call>(response) : typed_reply{status});
+  }
+  void on_locked(std::unique_ptr<keyed_waiter> self, byte_view request) override {
+    runner_.queue_for_lock(request, std::move(self));
+  }
+
+ private:
+  transaction_runner runner_;
+  Then then_;
+};
 
 template <class Machine, class Call>
 participant keyed_participant(keyed_call<Call> const& one, std::uint32_t shards, action command) {
@@ -124,7 +155,8 @@ struct participant_encoder {
 
   template <class Call>
   void add(keyed_call<Call> const& one) {
-    if constexpr (has_keys<Call>) has_wrong_key = has_wrong_key || !sharding::has_own_key(one);
+    if constexpr (has_keys<Call>)
+      has_wrong_key = has_wrong_key || !sharding::has_own_key(one.key, one.call);
     if constexpr (call_of<Call, Machine>)
       work.push_back(sharding::keyed_participant<Machine>(one, shards, action::prepare));
   }
@@ -136,10 +168,14 @@ struct call_reporter {
 
   template <class Call>
   void add(keyed_call<Call> const& one) {
+    add(one.key, one.call);
+  }
+  template <class Call>
+  void add(std::string_view key, Call const& call) {
     if constexpr (call_of<Call, Machine>) {
-      if (!sharding::has_own_key(one)) return;  // it will be rejected
-      to.on_call({one.key, detail::qualified_type_name<Call>(), question_of<Call, Machine>,
-                  sharding::call_bytes<Machine>(one.call)});
+      if (!sharding::has_own_key(key, call)) return;  // it will be rejected
+      to.on_call({key, detail::qualified_type_name<Call>(), question_of<Call, Machine>,
+                  sharding::call_bytes<Machine>(call)});
     }
   }
 };
