@@ -20,7 +20,8 @@ BUDGETS = [
     ("replica's entry, 1 in flight", "algorithms replica 1", 3_390),
     ("replica's entry, 64 in flight", "algorithms replica 64", 267),
     ("plain write", "writes 0 64 256 10000", 8_600),
-    ("write to one of 128 groups", "writes 128 64 256 6000", 29_000),
+    ("write to a single shard", "writes 1 64 256 10000", 10_900),
+    ("write to one of 128 groups", "writes 128 64 256 6000", 22_000),
     ("plain write of 1 MiB", "writes 0 1048000 16 32", 17_500_000),
 ]
 
