@@ -73,12 +73,12 @@ if(NOT SYNOD_MISSING_tools AND TARGET synod::asio AND TARGET synod::tls)
   target_compile_definitions(synod-daemon-libraries INTERFACE ${without_rocksdb})
   file(GLOB daemon CONFIGURE_DEPENDS "${CMAKE_CURRENT_SOURCE_DIR}/daemon/*.cpp")
   add_library(synod-daemon STATIC EXCLUDE_FROM_ALL ${daemon})
-  target_link_libraries(synod-daemon PUBLIC synod-daemon-libraries)
+  target_link_libraries(synod-daemon PUBLIC synod-daemon-libraries synod-library-node)
 endif()
 
 if(TARGET synod-daemon)
   add_executable(synod-coordinator coordinator/main.cpp coordinator/permissions_file.cpp)
-  target_link_libraries(synod-coordinator PRIVATE synod-daemon synod-library-node synod-library-coordination)
+  target_link_libraries(synod-coordinator PRIVATE synod-daemon synod-library-coordination)
   file(GLOB control CONFIGURE_DEPENDS "${CMAKE_CURRENT_SOURCE_DIR}/synodctl/*.cpp")
   add_executable(synodctl ${control})
   target_link_libraries(synodctl PRIVATE synod-tool-parts synod::tls synod-library-sharded synod-library-coordination
@@ -114,7 +114,7 @@ if(NOT SYNOD_MISSING_etcd_server)
 
   file(GLOB etcd CONFIGURE_DEPENDS "${CMAKE_CURRENT_SOURCE_DIR}/etcd/*.cpp")
   add_executable(synod-etcd ${etcd})
-  target_link_libraries(synod-etcd PRIVATE synod-daemon synod-library-node synod-library-coordination_rules
+  target_link_libraries(synod-etcd PRIVATE synod-daemon synod-library-coordination_rules
     synod-etcd-messages synod-found::nghttp2 absl::time)
   configure_file(etcd/synod-etcd-import "${CMAKE_RUNTIME_OUTPUT_DIRECTORY}/synod-etcd-import" COPYONLY)
 else()

@@ -22,8 +22,13 @@ endif()
 find_program(SYNOD_CCACHE ccache)
 mark_as_advanced(SYNOD_CCACHE)
 if(SYNOD_WITH_CCACHE AND SYNOD_CCACHE)
-  # Paths below the source directory count as relative ones, and precompiled headers by content.
-  list(APPEND launcher CCACHE_BASEDIR=${CMAKE_SOURCE_DIR} CCACHE_NOHASHDIR=1
+  # Paths below the source directory count as relative ones. The shared code is not portable between clones, because
+  # clang stores absolute paths in its precompiled headers.
+  if(NOT SYNOD_SHARED_CODE)
+    list(APPEND launcher CCACHE_BASEDIR=${CMAKE_SOURCE_DIR} CCACHE_NOHASHDIR=1)
+  endif()
+  # A miss does not run the preprocessor twice. Precompiled headers count by content.
+  list(APPEND launcher CCACHE_DEPEND=1
     CCACHE_SLOPPINESS=pch_defines,time_macros,include_file_mtime,include_file_ctime
     ${SYNOD_CCACHE})
   if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")

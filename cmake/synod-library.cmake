@@ -2,17 +2,9 @@
 # target links it or SYNOD_WITH_COMPILED is on.
 #
 # Each part is also a static library, synod-library-<part>, so that our own tests and programs wait only for
-# the parts that they use.
+# the parts that they use. synod-library-<part>-mutants is the same with SYNOD_MUTANTS, which the searches always need.
+# Out: SYNOD_LIBRARY_PARTS, and SYNOD_MUTANT_LIBRARY_PARTS (empty if the former have the mutants).
 set(library_dir "${PROJECT_BINARY_DIR}/library")
-
-if(SYNOD_SHARED_CODE) # which has that code already
-  foreach(part client node sharded local_cluster coordination coordination_rules coordination_handles)
-    add_library(synod-library-${part} INTERFACE)
-    target_link_libraries(synod-library-${part} INTERFACE synod::asio)
-  endforeach()
-  add_library(synod::compiled ALIAS synod-library-node)
-  return()
-endif()
 
 # What the library is compiled with.
 add_library(synod-library-flags INTERFACE)
@@ -47,21 +39,38 @@ function(synod_library_interface target)
     SYNOD_COMPILED_LIBRARY $<$<BOOL:${SYNOD_TESTS_MUTANTS}>:SYNOD_MUTANTS=1>)
 endfunction()
 
-set(library_objects "")
+function(synod_compile_library_part target part)
+  add_library(${target} STATIC EXCLUDE_FROM_ALL "${library_dir}/${part}.cpp")
+  target_compile_definitions(${target} PRIVATE SYNOD_BUILDING_LIBRARY)
+  set_target_properties(${target} PROPERTIES UNITY_BUILD OFF ARCHIVE_OUTPUT_DIRECTORY "${library_dir}")
+endfunction()
+
+set(SYNOD_LIBRARY_PARTS "")
+set(SYNOD_MUTANT_LIBRARY_PARTS "")
 function(synod_library_part part) # and the parts that it calls
   set(target synod-library-${part})
   file(CONFIGURE OUTPUT "${library_dir}/${part}.cpp" CONTENT "#include \"synod/detail/library/${part}.ipp\"\n")
-  add_library(${target} STATIC EXCLUDE_FROM_ALL "${library_dir}/${part}.cpp")
+  synod_compile_library_part(${target} ${part})
   synod_library_interface(${target})
   list(TRANSFORM ARGN PREPEND synod-library-)
   target_link_libraries(${target} PRIVATE synod-library-flags INTERFACE ${ARGN})
-  target_compile_definitions(${target} PRIVATE SYNOD_BUILDING_LIBRARY)
   target_compile_options(${target} PRIVATE ${optimized})
-  set_target_properties(${target} PROPERTIES UNITY_BUILD OFF ARCHIVE_OUTPUT_DIRECTORY "${library_dir}")
   if(NOT DEFINED CMAKE_POSITION_INDEPENDENT_CODE) # users may link it into a shared library
     set_target_properties(${target} PROPERTIES POSITION_INDEPENDENT_CODE ON)
   endif()
-  set(library_objects ${library_objects} $<TARGET_OBJECTS:${target}> PARENT_SCOPE)
+  list(APPEND SYNOD_LIBRARY_PARTS ${target})
+
+  if(SYNOD_TESTS_MUTANTS)
+    add_library(${target}-mutants ALIAS ${target})
+  elseif(SYNOD_BUILD_TESTS)
+    synod_compile_library_part(${target}-mutants ${part})
+    list(TRANSFORM ARGN APPEND -mutants)
+    target_link_libraries(${target}-mutants PUBLIC synod::asio INTERFACE ${ARGN})
+    target_compile_definitions(${target}-mutants PUBLIC SYNOD_MUTANTS=1 INTERFACE SYNOD_LINKS_LIBRARY)
+    target_compile_options(${target}-mutants PRIVATE -O1) # compiles sooner
+    list(APPEND SYNOD_MUTANT_LIBRARY_PARTS ${target}-mutants)
+  endif()
+  return(PROPAGATE SYNOD_LIBRARY_PARTS SYNOD_MUTANT_LIBRARY_PARTS)
 endfunction()
 synod_library_part(client)
 synod_library_part(node client)
@@ -76,6 +85,7 @@ add_library(synod-library-coordination INTERFACE)
 target_link_libraries(synod-library-coordination INTERFACE
   synod-library-coordination_calls synod-library-coordination_handles synod-library-coordination_state)
 
+list(TRANSFORM SYNOD_LIBRARY_PARTS REPLACE ".+" "$<TARGET_OBJECTS:\\0>" OUTPUT_VARIABLE library_objects)
 add_library(synod-compiled STATIC ${library_objects})
 add_library(synod::compiled ALIAS synod-compiled)
 synod_library_interface(synod-compiled)

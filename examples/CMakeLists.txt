@@ -20,6 +20,7 @@ foreach(example IN LISTS examples)
   synod_example(synod-example-${name} ${example})
 endforeach()
 
+target_link_libraries(synod-example-counter PRIVATE $<TARGET_NAME_IF_EXISTS:synod-library-local_cluster>)
 set_target_properties(synod-example-dynamo_read synod-example-stake_vote PROPERTIES SYNOD_OWN_CODE ON)
 synod_program_alias(synod-example-embedded synod-example-counter)
 
@@ -35,7 +36,7 @@ synod_example(synod-example-bare-core bare_core/main.cpp)
 # The bank is a service: it needs a network, a disk and somebody who pays.
 if(TARGET synod::asio)
   add_executable(synod-example-bank bank.cpp)
-  if(SYNOD_BUILD_PROGRAMS) # header-only, as README shows it
+  if(SYNOD_BUILD_PROGRAMS) # the one service that CI builds header-only, as README shows it
     target_link_libraries(synod-example-bank PRIVATE synod::asio)
   else()
     target_link_libraries(synod-example-bank PRIVATE synod-library-node)
@@ -86,7 +87,7 @@ endif()
 if(TARGET synod::asio AND Python3_FOUND AND SYNOD_BUILD_TESTS AND "heavy" IN_LIST SYNOD_TESTS)
   add_executable(synod-coordination-roles "${PROJECT_SOURCE_DIR}/tests/runtime/coordination/processes/roles.cpp")
   synod_program_alias(synod-test-coordination.processes synod-coordination-roles) # what `./dev test --all -R` builds
-  target_link_libraries(synod-coordination-roles PRIVATE synod::compiled)
+  target_link_libraries(synod-coordination-roles PRIVATE synod-library-node synod-library-coordination)
   add_test(NAME coordination.processes
     COMMAND Python3::Interpreter -B "${PROJECT_SOURCE_DIR}/tests/runtime/coordination/processes/run.py"
       $<TARGET_FILE:synod-coordination-roles>)
@@ -97,18 +98,24 @@ file(GLOB snippets CONFIGURE_DEPENDS "${CMAKE_CURRENT_SOURCE_DIR}/docs/*.cpp")
 if(SYNOD_BUILD_TESTS AND NOT "heavy" IN_LIST SYNOD_TESTS)
   list(FILTER snippets INCLUDE REGEX "/file_log.cpp$") # it writes the log that synod-log is tried on
 endif()
+# The parts of the compiled library that a page's code uses.
+foreach(name IN ITEMS byte_service protocols recipes service)
+  set(parts_of_${name} node)
+endforeach()
+foreach(name IN ITEMS locks queues store)
+  set(parts_of_${name} local_cluster coordination)
+endforeach()
+set(parts_of_bank_test local_cluster)
+set(parts_of_coordination node coordination)
+set(parts_of_sharding sharded)
+set(parts_of_typed_machines local_cluster)
 foreach(snippet IN LISTS snippets)
   cmake_path(GET snippet STEM name)
-  if(name MATCHES "^(byte_service|protocols|async_call)$") # not with the usual node
+  list(TRANSFORM parts_of_${name} REPLACE ".+" "$<TARGET_NAME_IF_EXISTS:synod-library-\\0>" OUTPUT_VARIABLE parts)
+  if(name MATCHES "^(async_call|byte_service|coordination|protocols|recipes|service|sharding)$")
     if(TARGET synod::asio)
-      synod_example(synod-docs-${name} ${snippet} synod::asio)
+      synod_example(synod-docs-${name} ${snippet} synod::asio ${parts})
     endif()
-  elseif(name MATCHES "^(service|recipes|coordination|sharding)$")
-    if(TARGET synod::asio)
-      synod_example(synod-docs-${name} ${snippet} synod::compiled)
-    endif()
-  elseif(name MATCHES "^(bank_test|locks|queues|typed_machines)$") # `store` stays header-only
-    synod_example(synod-docs-${name} ${snippet} $<TARGET_NAME_IF_EXISTS:synod::compiled>)
   elseif(name STREQUAL "tls") # with the certificates that its page makes
     if(TARGET synod::asio AND TARGET synod::tls)
       add_executable(synod-docs-tls ${snippet})
@@ -118,7 +125,7 @@ foreach(snippet IN LISTS snippets)
       set_tests_properties(examples.synod-docs-tls PROPERTIES TIMEOUT 120)
     endif()
   elseif(NOT name MATCHES "^adapters_(.*)$") # what needs a component: where it is there
-    synod_example(synod-docs-${name} ${snippet})
+    synod_example(synod-docs-${name} ${snippet} ${parts})
   elseif(TARGET synod::${CMAKE_MATCH_1})
     synod_example(synod-docs-${name} ${snippet} synod::${CMAKE_MATCH_1})
   endif()

@@ -10,6 +10,7 @@ clang         | clang                 | has_clang
 clang-19      | clang-19              | clang++-19
 libc++        | libc++-19-dev         | /usr/lib/llvm-19/include/c++/v1/format
 lld           | lld                   | ld.lld
+ccache        | ccache                | ccache
 clang-format  | clang-format-19       | clang-format-19
 clang-tidy    | clang-tidy-22         | clang-tidy-22
 shellcheck    | shellcheck            | shellcheck

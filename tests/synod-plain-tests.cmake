@@ -117,6 +117,8 @@ if(TARGET synod::asio)
   if(TARGET synod-ring-threads AND NOT CMAKE_CXX_FLAGS MATCHES "-fsanitize") # g++ warns of the fences in Boost.Asio
     target_compile_options(synod-service-threads PRIVATE -fsanitize=thread $<$<CXX_COMPILER_ID:GNU>:-Wno-tsan>)
     target_link_options(synod-service-threads PRIVATE -fsanitize=thread)
+  else() # the library has the same sanitizers
+    target_link_libraries(synod-service-threads PRIVATE $<TARGET_NAME_IF_EXISTS:synod-library-node>)
   endif()
   add_test(NAME threads.service COMMAND synod-service-threads)
   set_tests_properties(threads.service PROPERTIES TIMEOUT 300 ENVIRONMENT TSAN_OPTIONS=halt_on_error=1)
