@@ -143,9 +143,6 @@ lint_tree() { # cheap rules that no tool knows
     "$(files 'include/*.[hi]pp' 'apps/*pp' | matches -nE '"[^"]*# (TYPE|HELP) ' --exclude=metrics_writer.hpp)"
   complain "no #pragma once" "$(files 'include/*.[hi]pp' | matches -L '^#pragma once$')"
   while IFS= read -r file; do
-    if [[ $(wc -l <"$file") -gt 500 ]] && ! grep -q '^// long because ' "$file"; then
-      complain "more than 500 lines and no line '// long because <reason>'" "$file"
-    fi
     if [[ $(head -n 1 "$file") != '// SPDX-License-Identifier: BSL-1.0' ]]; then
       complain "the first line is not the licence's" "$file"
     fi

@@ -17,6 +17,8 @@ from collections.abc import Sequence
 from concurrent.futures import ThreadPoolExecutor, as_completed
 from pathlib import Path
 
+import lint_sizes
+
 BASELINE = "4904d4de0d9a7f30f86d7fab33fa0a9b6e510f0d"
 WORK = Path("build/lint")
 # The translation units, and the path prefixes of their files; the longest prefix decides. They are few, because nearly all
@@ -117,7 +119,7 @@ def unit_text(files: Sequence[Path]) -> str:
                       "// NOLINTEND", ""])
 
 
-def tidy_together(files: Sequence[Path], *options: str) -> str:
+def tidy_together(files: Sequence[Path], *options: str) -> tuple[str, str]:
     with tempfile.TemporaryDirectory(dir=WORK) as folder:
         unit = Path(folder, "unit.cpp")
         unit.write_text(unit_text(files))
@@ -130,12 +132,19 @@ def included_by(files: Sequence[Path]) -> list[Path]:
     return [Path(os.path.relpath(name)) for name in rule.replace("\\\n", " ").split()[1:]]
 
 
-def tidy(name: str, files: Sequence[Path], also: Sequence[Path] = ()) -> str:
-    """Reports only on these files and on `also`. They must compile as one unit."""
+def tidy(name: str, new: Sequence[Path], entries: Sequence[Path] = ()) -> str:
+    """Reports only on the new files `new`, and on all that `entries` include. They must compile as one unit."""
+    files, also = [*new, *entries], included_by(entries) if entries else []
     only = json.dumps([{"name": str(file)} for file in dict.fromkeys([*files, *also])])
     mode = () if name in ("library", "consumers") else WITHOUT_LIBRARY  # the consumers check the mode
+    options = ["--header-filter=.*", f"--line-filter={only}", "--extra-arg=-DSYNOD_VALID", *mode]
     start = time.monotonic()
-    findings = tidy_together(files, "--header-filter=.*", f"--line-filter={only}", "--extra-arg=-DSYNOD_VALID", *mode)
+    output, failure = tidy_together(files, *options, *(lint_sizes.OPTIONS if name == "library" else ()))
+    sizes, rest = lint_sizes.split(output)
+    sizes = [size for size in sizes if Path(os.path.relpath(size.file)) in new]
+    findings = (rest + failure if failure else "") + lint_sizes.findings(sizes)
+    if entries and not failure:
+        print(lint_sizes.slack(sizes), end="")
     print(f"lint: unit '{name}': {len(files)} files in {time.monotonic() - start:.0f} s", flush=True)
     if "clang-diagnostic-error" in findings and len(files) > 1:
         findings += (f"lint: the unit '{name}' does not compile. If `./dev lint FILE` passes, FILE clashes with another "
@@ -156,16 +165,20 @@ def digest(unit: Path, options: Sequence[str]) -> str | None:
     return total.hexdigest()
 
 
-def clang_tidy(unit: Path, *options: str) -> str:
-    """Skips a unit that has passed with the same inputs."""
+def clang_tidy(unit: Path, *options: str) -> tuple[str, str]:
+    """Returns the diagnostics, and a message if it failed. Skips a unit that has passed with the same inputs."""
     key = digest(unit, options)
     if key and (PASSED / key).exists():
-        return ""
-    findings = run(["clang-tidy-22", "--quiet", "-p", str(WORK), *options], [unit])
-    if key and not findings and key == digest(unit, options):
+        return (PASSED / key).read_text().replace("<root>", str(Path.cwd())), ""
+    done = subprocess.run(["clang-tidy-22", "--quiet", "-p", WORK, *options, unit], capture_output=True, text=True, check=False)
+    if done.returncode:
+        return done.stdout, f"{done.stderr}lint: clang-tidy-22 failed\n"
+    if key and key == digest(unit, options):
         PASSED.mkdir(parents=True, exist_ok=True)
-        (PASSED / key).touch()
-    return findings
+        with tempfile.NamedTemporaryFile("w", dir=PASSED, delete=False) as record:
+            record.write(done.stdout.replace(str(Path.cwd()), "<root>"))
+        Path(record.name).replace(PASSED / key)  # a partial record would hide sizes
+    return done.stdout, ""
 
 
 def entry_points(old: set[str]) -> list[Path]:
@@ -207,7 +220,7 @@ def main(named: list[str]) -> int:
         jobs = []
         if not named:
             entries = entry_points(old)  # in the library's unit, since they include nearly the same headers
-            jobs.append(pool.submit(tidy, "library", [*units.pop("library"), *entries], included_by(entries)))
+            jobs.append(pool.submit(tidy, "library", units.pop("library"), entries))
         jobs += [pool.submit(tidy, name, files) for name, files in units.items() if files]
         jobs.append(pool.submit(run, ["build/venv/bin/ruff", "check", "--output-format=concise"], python))
         jobs.append(pool.submit(run, ["shellcheck", "--external-sources", "--format=gcc"], shell))
