@@ -68,6 +68,13 @@
 
 namespace synod::inline SYNOD_ABI::raft {
 
+/// The leader of term `at.ballot` has committed up to `at.index`.
+struct commit_notice {
+  log_position at;
+};
+/// The host's `may_commit()` has become true.
+struct commit_allowed {};
+
 /// A Raft node: a `log_protocol` of `Config`, a set of options (raft/with.hpp).
 template <class Config>
 class core {
@@ -96,6 +103,8 @@ class core {
   using batch = basic_log_batch<member_capacity>;
   using decision = log_index;
   using request = propose;
+  using commit_notice = raft::commit_notice;
+  using commit_allowed = raft::commit_allowed;
   /// The protocol's name. All nodes of a group must run the same protocol.
   static constexpr char const* name = elections::name;
   /// Reads end in the order of their arrival, unless they are rejected at once.
@@ -138,7 +147,7 @@ class core {
     step_context<Config, Host> node{s_, host, now};
     [[maybe_unused]] auto const report = detail::report_changes(s_, host);
     // An election that is due stays so, because a step must write before it answers requests.
-    if (waits_for_read_index()) return retry_follower_reads(node);
+    if (s_.waits_for_read_index()) return retry_follower_reads(node);
     if (now < *s_.deadline) return;
     if (s_.role == role::leader) {
       send_heartbeats(node);
@@ -277,10 +286,6 @@ class core {
     leads() ? start_read(node) : start_follower_read(node);
   }
 
-  /// The leader of term `at.ballot` has committed up to `at.index`.
-  struct commit_notice {
-    log_position at;
-  };
   /// A follower that has this entry shares the leader's log up to it, so it need not wait for the
   /// next append to commit it.
   template <log_host<core> Host>
@@ -290,9 +295,6 @@ class core {
     step_context<Config, Host> node{s_, host, now};
     learn_commit(node, notice.at);
   }
-
-  /// The host's `may_commit()` has become true.
-  struct commit_allowed {};
 
   template <log_host<core> Host>
   void step(commit_allowed, instant now, Host& host) noexcept {
@@ -308,10 +310,7 @@ class core {
     static_assert(sizeof(detail::log_host_report<Host, core>) != 0);
   }
 
-  std::optional<instant> next_deadline() const noexcept {
-    if (waits_for_read_index() && s_.read_retry_at() < *s_.deadline) return s_.read_retry_at();
-    return s_.deadline;
-  }
+  std::optional<instant> next_deadline() const noexcept { return s_.next_deadline(); }
 
   /// Returns a hash of the state. It omits the options other than `self`, the random generator, all
   /// times, the `has_replied` flags and the ReadIndex round number, and counts writes from the
@@ -328,9 +327,9 @@ class core {
   durable durable_upto() const&& noexcept { return s_.writes.upto(); }
 
   log_index commit() const noexcept { return s_.commit; }
-  bool leads() const noexcept { return s_.role == role::leader; }
+  bool leads() const noexcept { return s_.leads(); }
   /// Whether this node is a candidate or pre-candidate.
-  bool campaigns() const noexcept { return !leads() && s_.role != role::follower; }
+  bool campaigns() const noexcept { return s_.campaigns(); }
   /// Returns the latest configuration in the log, committed or not.
   basic_configuration<member_capacity> const& members() const& noexcept { return s_.in_force; }
   basic_configuration<member_capacity> members() const&& noexcept { return s_.in_force; }
@@ -349,19 +348,19 @@ class core {
   }
   /// Whether this node leads but lacks a commit quorum of members for which `reaches(node)` holds.
   bool is_cut_off(auto const& reaches) const noexcept {
-    return leads() && reached_by_quorum(s_, log_index{1}, [&](std::size_t place) {
-                        return log_index{reaches(s_.in_force.who.members[place].node) ? 1u : 0u};
-                      }) == log_index{};
+    return leads() && !synod_is_commit_quorum(s_.places_where([&](std::size_t place) {
+      return place == s_.own_place() || reaches(s_.in_force.who.members[place].node);
+    }));
+  }
+  /// For synod's nodes. `places` has one bit for each member.
+  bool synod_is_commit_quorum(std::uint64_t places) const noexcept {
+    auto const counts = [places](std::size_t place) { return log_index{places >> place & 1}; };
+    return reached_by_quorum(s_, counts(s_.own_place()), counts) != log_index{};
   }
   synod::leadership leadership() const noexcept { return {s_.term, s_.leader, leads()}; }
   /// Whether a follower is being brought up to date by a snapshot: a newer snapshot would restart
   /// the transfer.
-  bool sends_snapshot() const noexcept {
-    for (std::size_t place = 0; leads() && place < s_.member_count(); ++place) {
-      if (s_.peers[place].state == replication_state::snapshot) return true;
-    }
-    return false;
-  }
+  bool sends_snapshot() const noexcept { return s_.sends_snapshot(); }
   /// Returns the full state, for observers and debugging.
   state<system, member_capacity> const& observe() const& noexcept { return s_; }
   state<system, member_capacity> observe() const&& noexcept { return s_; }
@@ -369,11 +368,8 @@ class core {
   /// Returns the run of entries whose payload must be sent with `m`, if any.
   static std::optional<entry_run> payload_of(message const& m) noexcept {
     auto const& read = messages::read(m);
-    if (!read || (read->type != message_type::append && read->type != elections::entries_also_in) ||
-        read->count == 0 || read->kind != entry_kind::payload) {
-      return std::nullopt;
-    }
-    return entries_of(*read);
+    if (!read) return std::nullopt;
+    return payload_in<member_capacity>(*read, elections::entries_also_in);
   }
 
   /// Returns the snapshot chunk whose bytes must be sent with `m`, if any.
@@ -407,7 +403,6 @@ class core {
     expect_started();
     return s_.deadline.has_value();
   }
-  bool waits_for_read_index() const noexcept { return !s_.reads.waiting.empty() && !leads(); }
   SYNOD_NOINLINE void refuse(auto& host, ticket id, detail::rejection const& no) const noexcept {
     detail::refuse(host, id, no, detail::whom_to_ask(s_));
   }

@@ -117,6 +117,17 @@ constexpr entry_run entries_of(basic_message<N> const& f) noexcept {
   return {{{f.position.index.value + 1}, f.entry_term}, {f.position.index.value + f.count}, f.kind};
 }
 
+/// Returns the run whose payload travels with `f`, if any. `entries_also_in`: see `plausible`.
+template <std::size_t N>
+SYNOD_ALWAYS_INLINE constexpr std::optional<entry_run> payload_in(
+    basic_message<N> const& f, message_type entries_also_in) noexcept {
+  if ((f.type != message_type::append && f.type != entries_also_in) || f.count == 0 ||
+      f.kind != entry_kind::payload) {
+    return std::nullopt;
+  }
+  return entries_of(f);
+}
+
 /// Returns the chunk that a `snapshot` message carries.
 template <std::size_t N = max_group_size>
 constexpr snapshot_chunk chunk_in(basic_message<N> const& f) noexcept {

@@ -64,11 +64,12 @@ constexpr bool votes_in(basic_membership<N> const& who, node_id node) noexcept {
   return member != nullptr && member->votes();
 }
 
+/// The part of a `state` that does not depend on the quorums.
 /// Invariants: commit <= log.last; on_disk.last <= log.last; on a leader, for every peer
 /// match_index < next_index <= log.last + 1 (except in `snapshot`, where next_index counts bytes),
 /// and term_start <= log.last.
-template <class System, std::size_t N = max_group_size>
-struct state {
+template <std::size_t N = max_group_size>
+struct common_state {
   static constexpr std::size_t member_capacity = N;
   using membership = basic_membership<N>;
   using configuration = basic_configuration<N>;
@@ -90,7 +91,6 @@ struct state {
   /// voters).
   bool all_vote = false;
   std::uint8_t place_of_self = 0;  ///< index among the members; member_count() if not one
-  [[no_unique_address]] quorums_in_force<System, N> quorums;  ///< the commit quorums
 
   // Volatile.
   raft::role role = role::follower;
@@ -108,8 +108,6 @@ struct state {
   duration randomized_election_timeout;
   std::optional<instant> deadline;  ///< next election or heartbeat; empty: not started, or stopped
   incoming_snapshot receiving;      ///< follower only
-  tally<decltype(election_quorum<System>(membership{}))>
-      votes;  ///< candidate and pre-candidate only
 
   // Leader only. `peers` and `last_contact` are indexed by place.
   log_index term_start;  ///< index of the leader's first entry in this term
@@ -131,26 +129,56 @@ struct state {
   std::size_t member_count() const noexcept { return in_force.who.members.size(); }
   std::size_t own_place() const noexcept { return place_of_self; }
   bool is_voter() const noexcept { return all_vote || votes_in(in_force.who, options.self); }
-  /// Returns an empty vote tally for the current configuration.
-  auto new_votes() const noexcept { return tally{election_quorum<System>(in_force.who)}; }
-
-  verdict count_vote(node_id voter, bool yes) noexcept {
-    std::size_t const slot = in_force.who.slot_of(voter);
-    return votes.vote(SYNOD_MUTANT(R03, slot, votes.heard().size()), yes);
+  bool leads() const noexcept { return role == role::leader; }
+  bool campaigns() const noexcept { return !leads() && role != role::follower; }
+  bool waits_for_read_index() const noexcept { return !reads.waiting.empty() && !leads(); }
+  std::optional<instant> next_deadline() const noexcept {
+    if (waits_for_read_index() && read_retry_at() < *deadline) return read_retry_at();
+    return deadline;
   }
-
-  /// Switches to `next`. A configuration takes effect as soon as it is in the log.
-  void adopt(configuration const& next) noexcept {
-    in_force = next;
-    quorums.adopt(next.who);
-    place_of_self = static_cast<std::uint8_t>(next.who.place_of(options.self));
-    all_vote = next.who.all_vote() && own_place() < member_count();
+  bool sends_snapshot() const noexcept {
+    for (std::size_t place = 0; leads() && place < member_count(); ++place) {
+      if (peers[place].state == replication_state::snapshot) return true;
+    }
+    return false;
   }
-
+  /// One bit for each place of a member for which `holds(place)`.
+  std::uint64_t places_where(auto const& holds) const noexcept {
+    std::uint64_t places = 0;
+    for (std::size_t place = 0; place < member_count(); ++place) {
+      if (holds(place)) places |= std::uint64_t{1} << place;
+    }
+    return places;
+  }
   /// Whether the current term and, on a candidate, its vote for itself are on disk. A vote for
   /// another node may be in a later write.
   bool term_is_durable() const noexcept {
     return writes.upto().covers({writes.latest().life, term_write});
+  }
+
+  friend bool operator==(common_state const&, common_state const&) = default;
+};
+
+template <class System, std::size_t N = max_group_size>
+struct state : common_state<N> {
+  using common_state<N>::in_force;
+
+  [[no_unique_address]] quorums_in_force<System, N> quorums;  ///< the commit quorums
+  /// Candidate and pre-candidate only.
+  tally<decltype(election_quorum<System>(basic_membership<N>{}))> votes;
+
+  /// Returns an empty vote tally for the current configuration.
+  auto new_votes() const noexcept { return tally{election_quorum<System>(in_force.who)}; }
+  verdict count_vote(node_id voter, bool yes) noexcept {
+    std::size_t const slot = in_force.who.slot_of(voter);
+    return votes.vote(SYNOD_MUTANT(R03, slot, votes.heard().size()), yes);
+  }
+  /// Switches to `next`. A configuration takes effect as soon as it is in the log.
+  void adopt(basic_configuration<N> const& next) noexcept {
+    in_force = next;
+    quorums.adopt(next.who);
+    this->place_of_self = static_cast<std::uint8_t>(next.who.place_of(this->options.self));
+    this->all_vote = next.who.all_vote() && this->own_place() < this->member_count();
   }
 
   friend bool operator==(state const&, state const&) = default;
@@ -159,8 +187,8 @@ struct state {
 /// Whether the member at `place` has replied to the leader within the last election time-out;
 /// winning the election counts as a reply from every member. For the leader itself: whether its
 /// disk has completed a write, or was found idle, in that time.
-template <class System, std::size_t N>
-bool is_heard(state<System, N> const& s, std::size_t place, instant now) noexcept {
+template <std::size_t N>
+bool is_heard(common_state<N> const& s, std::size_t place, instant now) noexcept {
   return now - s.last_contact[place] <= s.options.election_timeout;
 }
 

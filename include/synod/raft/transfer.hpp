@@ -21,8 +21,8 @@
 
 namespace synod::inline SYNOD_ABI::detail {
 
-template <class System, std::size_t N>
-node_id longest_log(raft::state<System, N> const& s, instant now, duration within,
+template <std::size_t N>
+node_id longest_log(raft::common_state<N> const& s, instant now, duration within,
                     bool may_lag) noexcept {
   node_id best;
   log_index best_match;
