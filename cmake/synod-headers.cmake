@@ -478,10 +478,10 @@ set(SYNOD_HEADERS
   synod/sim/detail/node_disk.hpp
   synod/sim/detail/node_network.hpp
   synod/sim/detail/node_world.hpp
+  synod/sim/detail/plain_process.hpp
   synod/sim/detail/response_oracle.hpp
   synod/sim/detail/service_cluster.hpp
   synod/sim/detail/service_oracle.hpp
-  synod/sim/detail/service_process.hpp
   synod/sim/detail/time_jumps.hpp
   synod/sim/simulate_options.hpp
   synod/store/backup_info.hpp
@@ -623,6 +623,7 @@ set(SYNOD_HEADERS
   synod/service/pages.hpp
   synod/sim/detail/trace_records.hpp
   synod/sim/detail/wake_oracle.hpp
+  synod/sim/detail/alarm_scheduler.hpp
   synod/adapters/files/sharded_backup.hpp
   synod/adapters/files/shared_log.hpp
   synod/service/cluster_status.hpp
@@ -639,7 +640,6 @@ set(SYNOD_HEADERS
   synod/sim/detail/shard_process.hpp
   synod/sim/detail/simulated_background.hpp
   synod/sim/detail/simulated_driver.hpp
-  synod/sim/detail/simulated_member.hpp
   synod/sim/detail/stated_costs.hpp
   synod/sim/detail/model_hooks.hpp
   synod/coordination/detail/name_turns.hpp
@@ -828,6 +828,8 @@ set(SYNOD_HEADERS
   synod/runtime/node/adopt_founders.hpp
   synod/runtime/node/alarm_filter.hpp
   synod/runtime/node/alarm_queue.hpp
+  synod/runtime/node/call_host.hpp
+  synod/runtime/node/call_host.ipp
   synod/runtime/node/catch_up_watch.hpp
   synod/runtime/node/checked_options.hpp
   synod/runtime/node/client_guard.hpp
@@ -853,6 +855,7 @@ set(SYNOD_HEADERS
   synod/runtime/node/leadership_yield.hpp
   synod/runtime/node/memory_plan.hpp
   synod/runtime/node/memory_watch.hpp
+  synod/runtime/node/node.hpp
   synod/runtime/node/node_budget.hpp
   synod/runtime/node/node_driver.hpp
   synod/runtime/node/node_edit.hpp
@@ -882,42 +885,50 @@ set(SYNOD_HEADERS
   synod/runtime/node/state_tally.hpp
   synod/runtime/node/status_text.hpp
   synod/runtime/plain/backup_source.hpp
+  synod/runtime/plain/backup_taker.hpp
   synod/runtime/plain/client_table.hpp
-  synod/runtime/plain/cluster_member.hpp
   synod/runtime/plain/command_admission.hpp
   synod/runtime/plain/fill_from_backup.hpp
-  synod/runtime/plain/group_turn.hpp
   synod/runtime/plain/history_claim.hpp
   synod/runtime/plain/history_guard.hpp
   synod/runtime/plain/history_watch.hpp
   synod/runtime/plain/join_barrier.hpp
   synod/runtime/plain/local_nodes.hpp
   synod/runtime/plain/local_nodes.ipp
-  synod/runtime/plain/member_peers.hpp
+  synod/runtime/plain/log_measure.hpp
   synod/runtime/plain/member_registry.hpp
   synod/runtime/plain/member_table.hpp
+  synod/runtime/plain/node_settings.hpp
   synod/runtime/plain/peer_access.hpp
   synod/runtime/plain/peer_table.hpp
+  synod/runtime/plain/plain_client.hpp
+  synod/runtime/plain/plain_clients.hpp
+  synod/runtime/plain/plain_group.hpp
   synod/runtime/plain/plain_identity.hpp
+  synod/runtime/plain/plain_node.hpp
+  synod/runtime/plain/plain_node_base.hpp
+  synod/runtime/plain/plain_peers.hpp
+  synod/runtime/plain/plain_ports.hpp
+  synod/runtime/plain/plain_requests.hpp
+  synod/runtime/plain/plain_startup.hpp
+  synod/runtime/plain/plain_status.hpp
   synod/runtime/plain/probation.hpp
   synod/runtime/plain/protocol_agreement.hpp
-  synod/runtime/plain/querying_member.hpp
   synod/runtime/plain/quorum_hasher.hpp
   synod/runtime/plain/reconfiguration.hpp
   synod/runtime/plain/recovery_gate.hpp
-  synod/runtime/plain/replica_group.hpp
-  synod/runtime/plain/replica_host_options.hpp
   synod/runtime/plain/required_versions.hpp
   synod/runtime/plain/rule_guard.hpp
   synod/runtime/plain/service_client.hpp
+  synod/runtime/plain/service_node.hpp
   synod/runtime/plain/service_tuning.hpp
-  synod/runtime/plain/sole_group.hpp
   synod/runtime/plain/space_exchange.hpp
   synod/runtime/plain/stored_plan.hpp
   synod/runtime/plain/survivor_log.hpp
   synod/runtime/plain/survivor_plan.hpp
   synod/runtime/plain/version_announcer.hpp
   synod/runtime/plain/wide_log.hpp
+  synod/runtime/plain/any_core.hpp
   synod/runtime/shard/backup/backup_records.hpp
   synod/runtime/shard/backup/image_transfer.hpp
   synod/runtime/shard/base/call_keys.hpp
@@ -1080,22 +1091,14 @@ set(SYNOD_ASIO_HEADERS
   synod/adapters/asio/call_attempt.hpp
   synod/adapters/asio/call_error.hpp
   synod/adapters/asio/call_group.hpp
-  synod/adapters/asio/call_host.hpp
-  synod/adapters/asio/client_connections.hpp
-  synod/adapters/asio/client_host.hpp
   synod/adapters/asio/detail/plain_admin.hpp
   synod/adapters/asio/detail/running_call.hpp
   synod/adapters/asio/detail/sharded_admin.hpp
   synod/sharded_client.hpp
   synod/sharded_implementation.hpp
   synod/sharded_service.hpp
-  synod/adapters/asio/detail/call_host.ipp
-  synod/adapters/asio/detail/host_definitions.ipp
   synod/adapters/asio/recover.hpp
-  synod/adapters/asio/replica_host.hpp
-  synod/adapters/asio/running_host.hpp
   synod/adapters/asio/service_host.hpp
-  synod/adapters/asio/service_node.hpp
   synod/adapters/backend_tls.hpp
   synod/adapters/conformance/backend_report.hpp
   synod/adapters/conformance/detail/handle_checks.hpp
@@ -1120,6 +1123,7 @@ set(SYNOD_ASIO_HEADERS
   synod/service_implementation.hpp
   synod/detail/library/client.ipp
   synod/detail/library/node.ipp
+  synod/detail/library/plain_node.ipp
   synod/detail/library/sharded.ipp
   synod/backend.hpp
   synod/check_backend.hpp
@@ -1130,13 +1134,14 @@ set(SYNOD_ASIO_HEADERS
   synod/runtime/asio/background_worker.hpp
   synod/runtime/asio/backup_download.hpp
   synod/runtime/asio/backup_runner.hpp
-  synod/runtime/asio/backup_taker.hpp
   synod/runtime/asio/blocked_signals.hpp
   synod/runtime/asio/certificate_watch.hpp
+  synod/runtime/asio/client_host.hpp
   synod/runtime/asio/client_loop.hpp
   synod/runtime/asio/forked_child.hpp
   synod/runtime/asio/handshake_service.hpp
   synod/runtime/asio/heap_trimmer.hpp
+  synod/runtime/asio/host_definitions.ipp
   synod/runtime/asio/host_runner.hpp
   synod/runtime/asio/host_runner.ipp
   synod/runtime/asio/loop_bridge.hpp
@@ -1146,17 +1151,20 @@ set(SYNOD_ASIO_HEADERS
   synod/runtime/asio/loop_scheduler.ipp
   synod/runtime/asio/loopback_check.hpp
   synod/runtime/asio/name_lookup.hpp
+  synod/runtime/asio/node_host.hpp
   synod/runtime/asio/node_runner.hpp
-  synod/runtime/asio/node_shell.hpp
   synod/runtime/asio/offline_recovery.hpp
   synod/runtime/asio/peer_acceptor.hpp
   synod/runtime/asio/peer_connection.hpp
   synod/runtime/asio/peer_dialer.hpp
+  synod/runtime/asio/running_host.hpp
   synod/runtime/asio/sharded_client_host.hpp
-  synod/runtime/asio/sharded_host.hpp
-  synod/runtime/asio/sharded_node_host.hpp
+  synod/runtime/asio/sharded_threads.hpp
   synod/runtime/asio/snapshot_saver.hpp
   synod/runtime/asio/sockets.hpp
+  synod/runtime/asio/start_client.hpp
+  synod/runtime/asio/start_service.hpp
+  synod/runtime/asio/start_sharded.hpp
   synod/runtime/asio/startup_pages.hpp
   synod/runtime/asio/status_http.hpp
   synod/runtime/asio/status_pages.hpp

@@ -22,15 +22,14 @@ set(plain_headers ${SYNOD_HEADERS})
 list(FILTER plain_headers INCLUDE REGEX "\\.hpp$")
 set(need_exceptions
   resilient_caller adapters/detail/backup_file adapters/files/restore runtime/node/checked_options
-  runtime/plain/cluster_member runtime/plain/replica_group
-  sim/detail/simulated_background sim/detail/simulated_member
+  sim/detail/simulated_background sim/detail/plain_process
   adapters/files/sharded_backup sharded_cluster sim/detail/shard_hosts sim/detail/shard_process
   runtime/shard/base/checked_options runtime/shard/network/node_network runtime/shard/calls/shard_client runtime/shard/node/running_node
   runtime/shard/node/shard_node runtime/shard/node/node_health runtime/shard/node/operator_queries sim/detail/key_check
   disk_machine runtime/disk/disk_calls runtime/disk/disk_host runtime/disk/disk_loader
   runtime/disk/disk_executor runtime/disk/disk_holder runtime/disk/disk_pipeline runtime/disk/disk_startup
   runtime/disk/disk_worker runtime/disk/guarded_database sim/check_disk_machine sim/simulate_disk
-  sim/detail/checked_database sim/detail/disk_testing sim/detail/service_cluster sim/detail/service_oracle sim/detail/service_process)
+  sim/detail/checked_database sim/detail/disk_testing sim/detail/service_cluster sim/detail/service_oracle)
 list(TRANSFORM need_exceptions REPLACE ".+" "include/synod/\\0.hpp")
 list(REMOVE_ITEM plain_headers ${need_exceptions})
 foreach(header IN LISTS plain_headers)

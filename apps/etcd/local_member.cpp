@@ -10,18 +10,12 @@ namespace synod_etcd {
 
 using synod::call_status;
 
-// `synod::service<machine>`, but with tuning.
-class local_member::running_service final
-    : public synod::basic_service<synod::runtime::any_machine>,
-      public synod::replicated<machine> {
+// Hides the service from the files that include the header.
+class local_member::running_service final : public synod::service<machine> {
  public:
-  running_service(synod_daemon::node_process& process, synod::service_tuning const& tuning)
-      : basic_service(
-            process.loop(),
-            starts<machine, synod::raft::core<synod::raft_on_any_log>>(
-                process.service_options(), tuning,
-                synod::runtime::any_machine{synod::typed_machine<machine>{initial_state()}})),
-        replicated(host()) {}
+  running_service(boost::asio::io_context& loop, synod::service_options const& options,
+                  synod::service_tuning const& tuning)
+      : service(loop, options, initial_state(), tuning) {}
 };
 
 local_member::local_member(synod_daemon::node_process& process, etcd_options const& options,
@@ -35,14 +29,15 @@ local_member::local_member(synod_daemon::node_process& process, etcd_options con
   tuning.sessions.pool_size = 128;
   tuning.broadcasts_commits = true;  // responses and watch events wait for the local apply
   tuning.more_metrics = std::move(more_metrics);
-  service_ = std::make_unique<running_service>(process, tuning);
+  service_ = std::make_unique<running_service>(process.loop(), process.service_options(), tuning);
   metrics_ = node().current_metrics();
   node().attach(*this);
   after({}, [this] { tick(); });
 }
 
-local_member::~local_member() { service_->stop(); }
+local_member::~local_member() { stop(); }
 
+void local_member::stop() { service_->stop(); }
 local_member::service_node& local_member::node() const { return service_->node(); }
 synod::replicated<machine>& local_member::calls() { return *service_; }
 machine const& local_member::state() const { return node().state().inner().value<machine>(); }

@@ -12,14 +12,14 @@
 #include "apps/daemon/node_process.hpp"
 #include "apps/etcd/member.hpp"
 #include "apps/etcd/options.hpp"
-#include "synod/adapters/asio/service_node.hpp"
 #include "synod/runtime/calls/any_machine.hpp"
+#include "synod/runtime/plain/service_node.hpp"
 
 namespace synod_etcd {
 
 class local_member final : public member, private synod::adapters::loop_caller {
  public:
-  using service_node = synod::adapters::service_node<synod::runtime::any_machine>;
+  using service_node = synod::adapters::service_node;
 
   /// Throws as the constructor of a service does. The process ends when the service does.
   local_member(synod_daemon::node_process& process, etcd_options const& options,
@@ -44,6 +44,7 @@ class local_member final : public member, private synod::adapters::loop_caller {
   }
 
   service_node& node() const;
+  void stop();
   etcd_options const& options() const { return options_; }
   synod_daemon::event_log& out() const { return process_.out(); }
   /// As of the node's last turn.

@@ -89,7 +89,7 @@ void drain_and_stop(local_member& self, listener& clients) {
     bool const is_busy = !clients.is_drained() || self.node().hands_over();
     if (is_busy && member::clock::now() < until) return false;
     clients.stop();
-    self.node().stop();
+    self.stop();
     return true;
   });
 }

@@ -144,7 +144,7 @@ void clients::on_turn() noexcept {
   }
   if (!drain_until_ || !is_drained()) return;
   drain_until_.reset();
-  asio::post(sweeper_.get_executor(), [this] { node_->stop(); });
+  asio::post(sweeper_.get_executor(), [this] { node_.stop(); });
 }
 
 bool clients::was_suspended() noexcept {

@@ -125,6 +125,7 @@ void serve(server_options const& options, node_process& process) {
   auto const service =
       make_service(loop, options, process.service_options(), std::move(keys), tuning);
   behind.service = &service->node();
+  behind.stop = [&service] { service->stop(); };
   out.info(text_of("life ", behind->log().current_life().value, ": log up to ",
                    behind.figures().last_index, ", applied ",
                    behind->current_metrics().applied.value, ", keys ", behind.keys().size()));

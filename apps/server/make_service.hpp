@@ -11,7 +11,7 @@
 
 namespace synod_server {
 
-using kv_service = synod::basic_service<synod::runtime::any_machine>;
+using kv_service = synod::basic_service;
 
 /// Throws as the constructor of a service does, and `failure`.
 std::unique_ptr<kv_service> make_service(boost::asio::io_context& loop,

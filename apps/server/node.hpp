@@ -8,8 +8,7 @@
 
 #include "apps/daemon/log_figures.hpp"
 #include "apps/server/redis_machine.hpp"
-#include "synod/adapters/asio/service_node.hpp"
-#include "synod/runtime/calls/any_machine.hpp"
+#include "synod/runtime/plain/service_node.hpp"
 
 namespace synod_server {
 
@@ -22,8 +21,9 @@ struct node {
   std::string protocol;    ///< raft, paxos or zab
   std::string clients_at;  ///< where it listens for them
   std::function<log_figures()> figures = {};
-  synod::adapters::service_node<synod::runtime::any_machine>* service = nullptr;
+  synod::adapters::service_node* service = nullptr;
   std::string backup_dir = {};  ///< empty: SYNOD BACKUP is disabled
+  std::function<void()> stop = {};
 
   auto* operator->() const noexcept { return service; }
   /// Valid until the node's next turn.

@@ -51,7 +51,7 @@ std::uint64_t seconds_since(clock::time_point start) {
 // --- SYNOD STATUS ---
 
 char const* role_of(node const& behind, synod::service_metrics const& now) {
-  if (!behind->failure().empty()) return "stopped";
+  if (behind->failure()) return "stopped";
   if (now.who_leads.leads) return "leader";
   if (behind->campaigns()) return "candidate";
   auto const* const own = now.members.find({behind.id});

@@ -20,9 +20,8 @@
 #include "synod/machine/detail/byte_machine_hooks.hpp"
 #include "synod/machine/detail/machine_hooks.hpp"
 
-#include "synod/adapters/asio/running_host.hpp"
-#include "synod/adapters/asio/service_node.hpp"
 #include "synod/base/abi.hpp"
+#include "synod/runtime/asio/start_service.hpp"
 #include "synod/runtime/calls/any_machine.hpp"
 #include "synod/service/byte_calls.hpp"
 #include "synod/service/detail/erased_machine.hpp"
@@ -40,24 +39,20 @@
 
 namespace synod::inline SYNOD_ABI {
 
-#if defined(SYNOD_LINKS_LIBRARY)
-namespace adapters {
-template <class Machine, class Core>
-class service_host;
-
-extern template std::shared_ptr<service_node<runtime::any_machine>>
-start_node<runtime::any_machine, raft::core<raft_on_any_log>>(
-    boost::asio::io_context&, std::span<synod::detail::call_type const>, service_options const&,
-    service_tuning const&, runtime::any_machine);
-}  // namespace adapters
+#if defined(SYNOD_SEPARATE_COMPILATION)
+namespace runtime {
+extern template started_host<adapters::service_node> start_service<>(boost::asio::io_context&,
+                                                                     service_options const&,
+                                                                     service_tuning const&,
+                                                                     plain_program);
+}  // namespace runtime
 #endif
 
 template <class Machine>
 class database_opener;  // disk_machine.hpp
 
-/// What all services have, whichever protocol they agree by. `Machine` is the one on bytes.
-template <class Machine>
-class basic_service : protected adapters::running_host {
+/// What all services have, whatever their machine and their protocol.
+class basic_service : private runtime::running_host<adapters::service_node> {
  public:
   /// Stops. In a thread of its own, not from a callback of the service.
   virtual ~basic_service() = default;
@@ -65,7 +60,7 @@ class basic_service : protected adapters::running_host {
   /// are `not_running`. The log is on disk, and its directory free.
   void stop(std::source_location by = std::source_location::current()) { running_host::stop(by); }
   /// Why the service ended by itself, such as a disk that failed; empty where it did not.
-  std::string failure() const { return host().failure(); }
+  std::string failure() const { return running_host::failure(); }
   /// How this node stands, and what it has done; from any thread, at any time, also after its end.
   service_metrics metrics() const { return node().metrics(); }
   /// Writes a verified backup to a new file, while the service runs. It contains every write that
@@ -84,27 +79,31 @@ class basic_service : protected adapters::running_host {
     return node().backup(path, std::min<duration>(timeout, hours(1)), by, true);
   }
   /// For code that runs in the loop of the service.
-  adapters::service_node<Machine>& node() const noexcept {
-    return static_cast<adapters::service_node<Machine>&>(host());
-  }
+  adapters::service_node& node() const noexcept { return handle(); }
 
  protected:
-  using running_host::running_host;
+  // Templates, so that only a program that creates a service compiles the node.
+  template <class Node = runtime::plain_node>
+  basic_service(service_options const& options, service_tuning const& tuning,
+                runtime::plain_program program)
+      : running_host(starter<Node>(options, tuning, program)) {}
+  template <class Node = runtime::plain_node>
+  basic_service(boost::asio::io_context& loop, service_options const& options,
+                service_tuning const& tuning, runtime::plain_program program)
+      : running_host(loop, starter<Node>(options, tuning, program)) {}
 
   /// `Calls` has the list of calls.
   template <class Calls, class Core>
-  static auto starts(service_options const& options, service_tuning const& tuning,
-                     Machine&& initial) {
-#if defined(SYNOD_LINKS_LIBRARY)
-    if constexpr (!std::same_as<Core, raft::core<raft_on_any_log>>) {
-      static_assert(detail::is_complete<adapters::service_host<Machine, Core>>,
-                    "service: for another protocol, include "
-                    "synod/adapters/asio/service_host.hpp");
-    }
-#endif
+  static runtime::plain_program program_of(runtime::any_machine initial) {
+    return {std::move(initial), detail::call_table<Calls>(), runtime::kind_of<Core>()};
+  }
+
+ private:
+  template <class Node>
+  static auto starter(service_options const& options, service_tuning const& tuning,
+                      runtime::plain_program& program) {
     return [&](boost::asio::io_context& loop) {
-      return adapters::start_node<Machine, Core>(loop, detail::call_table<Calls>(), options, tuning,
-                                                 std::move(initial));
+      return runtime::start_service<Node>(loop, options, tuning, std::move(program));
     };
   }
 };
@@ -117,47 +116,47 @@ class basic_service : protected adapters::running_host {
 ///     if (paid) std::cout << paid->left;
 ///     else std::cout << paid.what();
 ///
-/// The nodes agree by `Core`, the same one on all of them: any log protocol on `any_log`, such as
-/// `paxos::core`.
+/// The nodes agree by `Core`, the same one on all of them: Raft, `paxos::core` or `zab::core`, on
+/// `any_log` and with any quorums.
 template <class Machine, class Core = raft::core<raft_on_any_log>>
-class service : public basic_service<runtime::any_machine>, public replicated<Machine> {
+class service : public basic_service, public replicated<Machine> {
   static_assert(sizeof(detail::service_report<Machine>) != 0);
 
  public:
   /// Runs in a thread of its own. `initial` only bootstraps a new cluster. Throws `service_error`.
   explicit service(service_options const& options, Machine initial = {})
-      : basic_service(
-            starts<Machine, Core>(options, {}, detail::erase_type<Machine>(std::move(initial)))),
-        replicated<Machine>(host()) {}
+      : basic_service(options, {},
+                      program_of<Machine, Core>(detail::erase_type<Machine>(std::move(initial)))),
+        replicated<Machine>(node()) {}
   /// Runs in the loop of the caller, which one thread runs; stopped and destroyed in that thread,
   /// or when nobody runs the loop.
   service(boost::asio::io_context& loop, service_options const& options, Machine initial = {})
-      : basic_service(loop, starts<Machine, Core>(options, {},
-                                                  detail::erase_type<Machine>(std::move(initial)))),
-        replicated<Machine>(host()) {}
+      : basic_service(loop, options, {},
+                      program_of<Machine, Core>(detail::erase_type<Machine>(std::move(initial)))),
+        replicated<Machine>(node()) {}
 
   /// With advanced settings.
   service(service_options const& options, Machine initial, service_tuning const& tuning)
-      : basic_service(starts<Machine, Core>(options, tuning,
-                                            detail::erase_type<Machine>(std::move(initial)))),
-        replicated<Machine>(host()) {}
+      : basic_service(options, tuning,
+                      program_of<Machine, Core>(detail::erase_type<Machine>(std::move(initial)))),
+        replicated<Machine>(node()) {}
   service(boost::asio::io_context& loop, service_options const& options, Machine initial,
           service_tuning const& tuning)
-      : basic_service(loop, starts<Machine, Core>(options, tuning,
-                                                  detail::erase_type<Machine>(std::move(initial)))),
-        replicated<Machine>(host()) {}
+      : basic_service(loop, options, tuning,
+                      program_of<Machine, Core>(detail::erase_type<Machine>(std::move(initial)))),
+        replicated<Machine>(node()) {}
 
   /// With the result of `open_database` or `adopt_database`.
   template <std::same_as<Machine> OnDisk>
   service(service_options const& options, database_opener<OnDisk> const& database,
           service_tuning const& tuning = {})
-      : basic_service(starts<Machine, Core>(options, tuning, database.erase())),
-        replicated<Machine>(host()) {}
+      : basic_service(options, tuning, program_of<Machine, Core>(database.erase())),
+        replicated<Machine>(node()) {}
   template <std::same_as<Machine> OnDisk>
   service(boost::asio::io_context& loop, service_options const& options,
           database_opener<OnDisk> const& database, service_tuning const& tuning = {})
-      : basic_service(loop, starts<Machine, Core>(options, tuning, database.erase())),
-        replicated<Machine>(host()) {}
+      : basic_service(loop, options, tuning, program_of<Machine, Core>(database.erase())),
+        replicated<Machine>(node()) {}
 
   /// Changes which nodes the service has, and their roles, while it runs: the new list, as `peers`.
   /// Start those that are new with `joins`; they catch up before they vote, and those that are left
@@ -167,9 +166,9 @@ class service : public basic_service<runtime::any_machine>, public replicated<Ma
   /// it within `call_timeout`. Raft, Paxos and Zab are `reconfigurable`.
   void change_nodes(std::string const& list,
                     std::source_location by = std::source_location::current())
-    requires reconfigurable<Core>
+    requires reconfigurable<typename runtime::widened<Core>::type>
   {
-    host().change_nodes(list, by);
+    node().change_nodes(list, by);
   }
   /// Abandons a move: the cluster accepts commands again. Delete its final backups first, because
   /// they lack what follows. Blocks. Repeat it after `unknown`.
@@ -181,28 +180,28 @@ class service : public basic_service<runtime::any_machine>, public replicated<Ma
 /// The same of a machine that works on bytes (machine/state_machine.hpp), such as `machine::kv`.
 /// Its calls are `byte_command` and `byte_question`; it has no versions.
 template <queryable Machine, class Core>
-class service<Machine, Core> : public basic_service<runtime::any_machine>,
-                               public replicated<byte_machine> {
+class service<Machine, Core> : public basic_service, public replicated<byte_machine> {
   static_assert(sizeof(typename detail::byte_machine_finding<Machine>::report) != 0);
+
+  using base = basic_service;
 
  public:
   explicit service(service_options const& options, Machine initial = {},
                    service_tuning const& tuning = {})
-      : basic_service(starts<byte_machine, Core>(options, tuning,
-                                                 detail::erase_type<Machine>(std::move(initial)))),
-        replicated(this->host()) {}
+      : base(base::template options, tuning, program_of<byte_machine, Core>(std::move(initial))),
+        replicated(node()) {}
   service(boost::asio::io_context& loop, service_options const& options, Machine initial = {},
           service_tuning const& tuning = {})
-      : basic_service(loop, starts<byte_machine, Core>(
-                                options, tuning, detail::erase_type<Machine>(std::move(initial)))),
-        replicated(this->host()) {}
+      : base(loop, base::template options, tuning,
+             program_of<byte_machine, Core>(std::move(initial))),
+        replicated(node()) {}
 
   /// As of a typed machine's service.
   void change_nodes(std::string const& list,
                     std::source_location by = std::source_location::current())
-    requires reconfigurable<Core>
+    requires reconfigurable<typename runtime::widened<Core>::type>
   {
-    this->host().change_nodes(list, by);
+    node().change_nodes(list, by);
   }
   reply<void> unseal(std::source_location by = std::source_location::current()) {
     return detail::limit_calls<byte_machine>{*this, by}.set_seal(false);

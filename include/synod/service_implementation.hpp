@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSL-1.0
-// The node of all typed services that use Raft, the client, and coordination. Include it in one
+// The node of all plain services, the client, and coordination. Include it in one
 // translation unit of a program that defines SYNOD_SEPARATE_COMPILATION, unless the program links
 // the compiled library.
 #pragma once
@@ -18,6 +18,7 @@
 #include "synod/detail/library/coordination_rules.ipp"
 #include "synod/detail/library/coordination_state.ipp"
 #include "synod/detail/library/node.ipp"
+#include "synod/detail/library/plain_node.ipp"
 
 #endif
 

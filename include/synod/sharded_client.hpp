@@ -13,9 +13,8 @@
 // First, so that an error in a call has a short include trace.
 #include "synod/runtime/shard/base/call_keys.hpp"
 
-#include "synod/adapters/asio/running_host.hpp"
 #include "synod/base/abi.hpp"
-#include "synod/runtime/asio/sharded_host.hpp"
+#include "synod/runtime/asio/start_sharded.hpp"
 #include "synod/runtime/shard/machine/typed_shard.hpp"
 #include "synod/shard/sharded.hpp"
 
@@ -30,12 +29,13 @@ namespace synod::inline SYNOD_ABI {
 ///     synod::sharded_client<accounts> bank{"10.0.0.1:8379,10.0.0.2:8379"};
 ///     auto const balance = bank.call(deposit{"ann", 100});
 template <class Machine>
-class sharded_client : private runtime::host_runner, public sharded<Machine> {
+class sharded_client : private runtime::running_host<runtime::sharding::shard_calls>,
+                       public sharded<Machine> {
  public:
   /// Runs in its own thread, and keeps dialing while no server responds. Throws `service_error` for
   /// an invalid option.
   explicit sharded_client(client_options const& options)
-      : runtime::host_runner(starter(options)), sharded<Machine>(router_of(host())) {}
+      : running_host(starter(options)), sharded<Machine>(handle()) {}
   // A template, since g++ 12 would also try to make a string of `{.servers = ...}`.
   template <std::convertible_to<std::string> Text>
   explicit sharded_client(Text servers)
@@ -43,24 +43,17 @@ class sharded_client : private runtime::host_runner, public sharded<Machine> {
 
   /// Runs in `loop`, under the same rules as `sharded_service`.
   sharded_client(boost::asio::io_context& loop, client_options const& options)
-      : runtime::host_runner(loop, starter(options)), sharded<Machine>(router_of(host())) {}
+      : running_host(loop, starter(options)), sharded<Machine>(handle()) {}
 
   ~sharded_client() { stop(); }
 
   /// Ends the calls in flight. Later calls end as `not_running`.
-  void stop(std::source_location by = std::source_location::current()) {
-    runtime::host_runner::stop(by);
-  }
+  void stop(std::source_location by = std::source_location::current()) { running_host::stop(by); }
 
  private:
-  static runtime::sharding::shard_calls& router_of(runtime::loop_host& running) {
-    return static_cast<runtime::sharded_host&>(running).router();
-  }
-
   static auto starter(client_options const& options) {
     return [&options](boost::asio::io_context& loop) {
-      return runtime::start_sharded_client<runtime::sharded_client_host>(
-          loop, options, runtime::sharding::program_of<Machine>());
+      return runtime::start_sharded_client(loop, options, runtime::sharding::program_of<Machine>());
     };
   }
 };

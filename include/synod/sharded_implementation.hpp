@@ -12,12 +12,12 @@
 #include "synod/base/detail/supported_system.hpp"
 #if SYNOD_SUPPORTED_SYSTEM
 
-#include "synod/adapters/asio/detail/host_definitions.ipp"
 #include "synod/detail/library/coordination_calls.ipp"
 #include "synod/detail/library/coordination_handles.ipp"
 #include "synod/detail/library/coordination_rules.ipp"
 #include "synod/detail/library/coordination_state.ipp"
 #include "synod/detail/library/sharded.ipp"
+#include "synod/runtime/asio/host_definitions.ipp"
 
 #endif
 

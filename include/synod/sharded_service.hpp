@@ -16,14 +16,13 @@
 
 #include "synod/runtime/shard/base/call_keys.hpp"
 
-#include "synod/adapters/asio/running_host.hpp"
 #include "synod/base/abi.hpp"
-#include "synod/runtime/asio/sharded_host.hpp"
+#include "synod/runtime/asio/start_sharded.hpp"
 #include "synod/runtime/shard/machine/typed_shard.hpp"
 #include "synod/shard/sharded.hpp"
 
 #if !defined(SYNOD_SEPARATE_COMPILATION)
-#include "synod/runtime/asio/sharded_node_host.hpp"
+#include "synod/runtime/asio/sharded_threads.hpp"
 #endif
 
 namespace synod::inline SYNOD_ABI {
@@ -33,48 +32,41 @@ namespace synod::inline SYNOD_ABI {
 ///     synod::sharded_service<accounts> bank{{.id = 1, .peers = "1=a:7379,2=…", .data = "bank"}};
 ///     auto const balance = bank.call(deposit{"ann", 100});
 template <class Machine>
-class sharded_service : private runtime::host_runner, public sharded<Machine> {
+class sharded_service : private runtime::running_host<runtime::sharded_handle>,
+                        public sharded<Machine> {
   static_assert(sizeof(runtime::sharding::sharded_report<Machine>) != 0);
 
  public:
   /// Runs in its own thread. Each shard of a new service starts as a copy of its first leader's
   /// `initial`, so pass the same on all nodes. Throws `service_error`.
   explicit sharded_service(sharded_options const& options, Machine initial = {})
-      : runtime::host_runner(starter(options, initial)),
-        sharded<Machine>(node_in(host()).router()) {}
+      : running_host(starter(options, initial)), sharded<Machine>(handle().router()) {}
 
   /// Runs in `loop`, which has one thread. Construct, stop and destroy the service in that thread,
   /// or while the loop is not running.
   sharded_service(boost::asio::io_context& loop, sharded_options const& options,
                   Machine initial = {})
-      : runtime::host_runner(loop, starter(options, initial)),
-        sharded<Machine>(node_in(host()).router()) {}
+      : running_host(loop, starter(options, initial)), sharded<Machine>(handle().router()) {}
 
   ~sharded_service() { stop(); }
 
   /// Ends the calls in flight, syncs the log and releases the directory. Later calls end as
   /// `not_running`.
-  void stop(std::source_location by = std::source_location::current()) {
-    runtime::host_runner::stop(by);
-  }
+  void stop(std::source_location by = std::source_location::current()) { running_host::stop(by); }
 
   /// Why the node has stopped by itself; empty if it has not.
-  std::string failure() const { return host().failure(); }
+  std::string failure() const { return running_host::failure(); }
 
   /// From any thread, also after `stop`. If the loop does not respond within two seconds, it
   /// returns the previous values.
-  sharded_metrics metrics() const { return node_in(host()).metrics(); }
+  sharded_metrics metrics() const { return handle().metrics(); }
   /// Likewise, the contents of `/metrics`.
-  std::string metrics_text() const { return node_in(host()).metrics_text(); }
+  std::string metrics_text() const { return handle().metrics_text(); }
 
  private:
-  static runtime::sharded_node_base& node_in(runtime::loop_host& running) {
-    return static_cast<runtime::sharded_node_base&>(running);
-  }
-
   static auto starter(sharded_options const& options, Machine& initial) {
     return [&](boost::asio::io_context& loop) {
-      return runtime::start_sharded_node<runtime::sharded_node_host>(
+      return runtime::start_sharded_node(
           loop, options, runtime::sharding::program_of<Machine>(),
           runtime::sharding::shard_factory(std::move(initial), options.transactions));
     };

@@ -40,8 +40,8 @@ void print_hard_state(Stream& out, hard_state const& held) {
 
 /// Prints `id 2, follower of 1, term 5, log 3..17, commit 12`. The range begins with the oldest
 /// entry that the core keeps in memory; the storage may have older ones.
-template <text_stream Stream, class System, std::size_t N>
-Stream& operator<<(Stream& out, state<System, N> const& s) {
+template <text_stream Stream, std::size_t N>
+Stream& operator<<(Stream& out, common_state<N> const& s) {
   if (s.options.self == node_id{}) return out << "not started", out;
   out << "id " << s.options.self.value << ", " << name_of(s.role);
   if (s.role == role::follower) {

@@ -421,9 +421,9 @@ class traced_core : public raft::core<raft_trace::traced<Config>> {
 
 namespace runtime {
 template <class Config, class Sink>
-  requires can_widen<Config>
-struct widened<traced_core<Config, Sink>>
-    : std::type_identity<traced_core<wide_options<Config>, Sink>> {};
+struct widened<traced_core<Config, Sink>> : widened<raft::core<Config>> {
+  using type = traced_core<wide_options<Config>, Sink>;
+};
 }  // namespace runtime
 
 /// Steps cores of `Config` through a trace, of one node or of several. The number of the first line

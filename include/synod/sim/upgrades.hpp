@@ -17,14 +17,16 @@
 #include "synod/base/protocol_version.hpp"
 #include "synod/base/random.hpp"
 #include "synod/machine/sessions.hpp"
-#include "synod/runtime/plain/group_turn.hpp"
+#include "synod/runtime/calls/outstanding_calls.hpp"
+#include "synod/runtime/plain/protocol_agreement.hpp"
+#include "synod/runtime/plain/version_announcer.hpp"
 #include "synod/sim/faults.hpp"
 
 namespace synod::inline SYNOD_ABI {
 
 /// An operator who restarts any node as the other release, at any time. Each node runs the
-/// production `group_turn`. `Machine` is an `either_release`. In most runs the old release also
-/// has the `oldest_protocol_version`.
+/// production `protocol_agreement` and `version_announcer`. `Machine` is an `either_release`. In
+/// most runs the old release also has the `oldest_protocol_version`.
 ///
 /// O-LEVEL: until all members had the new release at once, nothing new is in force and no node
 /// halts. A node that was rolled back counts as new until it has announced itself. From then on an
@@ -107,7 +109,8 @@ class sim_upgrades {
 
   struct host_state {
     runtime::protocol_agreement protocol;
-    runtime::group_turn turn;
+    runtime::version_announcer announcer;
+    std::optional<node_id> leader = {};  // in the previous turn
     runtime::outstanding_calls calls = runtime::outstanding_calls();
   };
   struct node {
@@ -116,19 +119,12 @@ class sim_upgrades {
     bool is_member = true;  // as the leader saw it last
     std::optional<host_state> host;
   };
-  /// Presents a simulated replica to `group_turn`.
+  /// Takes a node's own calls to its replica.
   template <class Replica>
-  struct member_view {
+  struct call_route {
     Replica& replica;
     instant now;
 
-    Replica const* operator->() const noexcept { return &replica; }
-    bool is_running() const noexcept { return replica.stopped().code == errc::ok; }
-    static std::span<group_member const> nodes() noexcept { return {}; }
-    static bool complete_writes() noexcept { return false; }  // the simulator completes them
-    void propose_here(std::span<std::byte const> entry) {
-      if (!entry.empty()) replica.propose(payload{entry, 1}, now);
-    }
     void propose(ticket id, payload entries) {
       replica.propose({first_ticket + id.value}, entries, now);
     }
@@ -144,10 +140,18 @@ class sim_upgrades {
     };
     host_state& host = *nodes_[slot].host;
     sessions const& state = replica.machine().inner();
-    member_view<Replica> view{replica, now};
-    runtime::raise_protocol(host.protocol, view, state, hello_of, now);
-    host.turn.run(view, state, host.calls, now);
-    if (host.turn.is_announced()) nodes_[slot].counts_as_new = nodes_[slot].is_new;
+    std::span<group_member const> const listed;
+    auto const propose_here = [&](std::vector<std::byte> const& entry) {
+      if (!entry.empty()) replica.propose(payload{entry, 1}, now);
+    };
+    propose_here(host.protocol.due(core, state, listed, hello_of, now));
+    auto const leader = core.leadership().leader;
+    if (std::exchange(host.leader, leader) != leader && leader) host.calls.resume();
+    if (replica.stopped().code == errc::ok)
+      propose_here(host.announcer.due(core, state.inner(), listed, host.calls, now));
+    call_route<Replica> route{replica, now};
+    host.calls.send(route, now);
+    if (host.announcer.is_announced()) nodes_[slot].counts_as_new = nodes_[slot].is_new;
   }
 
   void operate(std::optional<std::size_t> leader) {

@@ -1,13 +1,10 @@
 // SPDX-License-Identifier: BSL-1.0
 // The node of synod-server-quorums: Raft under the rule that the cluster's name (--cluster) says.
-// Under each, nodes 1 and 2 of five commit, and the other three elect nobody. Or, as "primary",
-// a protocol that the library does not know.
+// Under each, nodes 1 and 2 of five commit, and the other three elect nobody.
 #include "apps/server/make_service.hpp"
-#include "synod/adapters/asio/service_host.hpp"
 #include "synod/quorum/by_expression.hpp"
 #include "synod/quorum/by_node.hpp"
 #include "synod/quorum/flexible.hpp"
-#include "tests/toolkit/primary/primary.hpp"
 
 namespace synod_server {
 
@@ -27,7 +24,7 @@ struct two_write {
   }
 };
 
-// One type for all rules, so that the node is compiled once.
+// One type for all rules, so that the core is compiled once.
 struct chosen_rule {
   static inline std::string name;
 
@@ -58,11 +55,6 @@ struct by_chosen_rule : synod::raft::with<synod::option::storage<synod::any_log>
 std::unique_ptr<kv_service> make_service(boost::asio::io_context& loop, server_options const&,
                                          synod::service_options const& chosen, redis_machine keys,
                                          synod::service_tuning const& tuning) {
-  if (chosen.cluster == "primary") {
-    using core = synod::test::primary::core<synod::any_log>;
-    return std::make_unique<synod::service<redis_machine, core>>(loop, chosen, std::move(keys),
-                                                                 tuning);
-  }
   chosen_rule::name = chosen.cluster;
   return std::make_unique<synod::service<redis_machine, synod::raft::core<by_chosen_rule>>>(
       loop, chosen, std::move(keys), tuning);

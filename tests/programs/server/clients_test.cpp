@@ -20,6 +20,8 @@
 #include "synod/machine/kv_commands.hpp"
 #include "synod/machine/session_commands.hpp"
 #include "synod/machine/session_nodes.hpp"
+#include "synod/runtime/asio/loop_host.hpp"
+#include "synod/runtime/asio/node_runner.hpp"
 #include "synod/service/memory_disk.hpp"
 #include "synod/tls.hpp"
 #include "synod/wire/peer_address.hpp"
@@ -45,18 +47,42 @@ struct asked {
 
 using erased_sessions = machine::sessions<synod::runtime::any_machine>;
 
-class fake_node final : public synod::adapters::service_node<synod::runtime::any_machine> {
- public:
-  fake_node(asio::io_context& loop, std::uint32_t sessions)
-      : service_node(loop, {}, {synod::seconds(10), 1000, 100'000, 200'000, {16, sessions, false}},
-                     {}) {}
+// What a `node_host` gives to a node.
+struct fake_host final : synod::runtime::loop_host {
+  explicit fake_host(asio::io_context& loop)
+      : loop_host(loop, {}), runner(std::make_shared<synod::runtime::node_runner>(loop)) {}
 
-  void propose(synod::ticket id, synod::payload entries) noexcept override {
+  synod::runtime::node_environment environment() {
+    return {.alarms = runner->node(), .clock = host_timers(), .post = poster()};
+  }
+  void end() noexcept override {}
+
+  std::shared_ptr<synod::runtime::node_runner> runner;
+};
+
+class fake_node final : public synod::adapters::service_node {
+ public:
+  fake_node(fake_host& host, std::uint32_t sessions)
+      : service_node(host.environment(), {},
+                     {synod::seconds(10), 1000, 100'000, 200'000, {16, sessions, false}}) {}
+
+  void turn() noexcept override {
+    if (!begin_turn()) return;
+    while (auto const at = begin_round()) calls_.send(*this, *at);
+    end_turn();
+  }
+  void stop() {
+    if (is_stopped()) return;
+    close_inbox();
+    end_calls(failure_);
+  }
+
+  void propose(synod::ticket id, synod::payload entries) noexcept {
     if (refuses) return calls_.on_answer(id, synod::refused(*refuses));
     std::uint32_t offset = 0;
     for (synod::payload_reader each{entries}; !each.done();) take(id, offset++, true, each.next());
   }
-  void query(synod::ticket id, std::span<std::byte const> question) noexcept override {
+  void query(synod::ticket id, std::span<std::byte const> question) noexcept {
     if (refuses) return calls_.on_answer(id, synod::refused(*refuses));
     take(id, 0, false, question);
   }
@@ -89,6 +115,9 @@ class fake_node final : public synod::adapters::service_node<synod::runtime::any
   synod::runtime::node_list const& nodes() const noexcept override { return members_; }
   bool is_connected(synod::node_id node) const override { return node.value < 3; }
   std::string about(synod::node_id) const override { return {}; }
+  std::string program() const override { return {}; }
+  synod::runtime::maybe_error const& failure() const override { return failure_; }
+  std::string unready() const override { return {}; }
   bool campaigns() const noexcept override { return false; }
   void hand_over(synod::node_id to) noexcept override {
     if (to.value != 0) successor = to;
@@ -103,8 +132,6 @@ class fake_node final : public synod::adapters::service_node<synod::runtime::any
   std::optional<synod::refusal> refuses;  // at once
 
  private:
-  void serve(synod::instant at) noexcept override { calls_.send(*this, at); }
-  void end() noexcept override {}
   void take(synod::ticket id, std::uint32_t offset, bool in_log, std::span<std::byte const> what) {
     ++taken;
     waiting.push_back({id, offset, in_log, {what.begin(), what.end()}});
@@ -112,6 +139,7 @@ class fake_node final : public synod::adapters::service_node<synod::runtime::any
 
   erased_sessions state_ =
       erased_sessions::make({}, synod::detail::erase_type<redis_machine>({})).value();
+  synod::runtime::maybe_error failure_;
   synod::any_log log_{std::make_shared<synod::memory_disk>(1)};
   synod::runtime::node_list members_{
       {{1}, {"10.0.0.1", 7379}}, {{2}, {"10.0.0.2", 7379}}, {{3}, {"10.0.0.3", 7379}}};
@@ -132,10 +160,12 @@ class world {
   explicit world(client_limits const& limits = small_limits(),
                  synod::adapters::encryption* tls = nullptr, users* who = nullptr,
                  std::uint32_t sessions = 0)
-      : service(std::make_shared<fake_node>(loop, sessions)), all(loop, limits, out, tls, who) {
+      : service(std::make_shared<fake_node>(*host, sessions)), all(loop, limits, out, tls, who) {
     auto acceptors = listen_for_clients(loop, {"127.0.0.1", 0});
     port = acceptors.front().local_endpoint().port();
-    all.serve(std::move(acceptors), {7, "synod", "raft", "", [] { return log_figures{}; }, &behind},
+    all.serve(std::move(acceptors),
+              {7, "synod", "raft", "", [] { return log_figures{}; }, &behind, "",
+               [this] { behind.stop(); }},
               [this](synod::service_error const*) { has_ended = true; });
   }
   ~world() { behind.stop(); }
@@ -187,6 +217,7 @@ class world {
 
   asio::io_context loop;
   event_log out{log_level::error, 7};
+  std::shared_ptr<fake_host> host = std::make_shared<fake_host>(loop);
   std::shared_ptr<fake_node> service;
   fake_node& behind = *service;
   clients all;

@@ -35,8 +35,8 @@ struct node final : reply_handler {
     service_options options{
         .id = id, .peers = peers, .joins = id != 1, .snapshot_entries = 5 + world.below(50)};
     options.open_log = [this](auto const&, auto&) { return any_log{log}; };
-    process = std::make_unique<sim::service_process>(
-        world, computer, options, tuning, synod::detail::erase_type<Machine>(std::move(machine)));
+    process = std::make_unique<sim::plain_process>(
+        computer, options, tuning, synod::detail::erase_type<Machine>(std::move(machine)));
   }
   void crash() {
     computer.endpoint->kill(true);
@@ -46,12 +46,13 @@ struct node final : reply_handler {
   template <class Machine = file_store>
   void call(auto const& what, duration then) {
     auto const encoded = synod::detail::encoded_call<Machine>(what);
-    process->calls.add({.how = encoded.is_question ? delivery::question : delivery::exactly_once,
-                        .until = computer.now() + seconds(60),
-                        .order = ++orders,
-                        .handler = this},
-                       encoded.bytes);
-    process->turn();
+    process->node().own_calls().add(
+        {.how = encoded.is_question ? delivery::question : delivery::exactly_once,
+         .until = computer.now() + seconds(60),
+         .order = ++orders,
+         .handler = this},
+        encoded.bytes);
+    process->node().turn();
     world.run_for(then);
   }
   void on_reply(outstanding_call const&, call_status status,
@@ -66,7 +67,7 @@ struct node final : reply_handler {
   std::shared_ptr<sim::node_disk> log = std::make_shared<sim::node_disk>(id, milliseconds(1));
   std::size_t done = 0;
   std::uint64_t orders = 0;
-  std::unique_ptr<sim::service_process> process;
+  std::unique_ptr<sim::plain_process> process;
 };
 
 TEST_CASE("an imported state survives early crashes, and reaches a node that joins") {
@@ -76,11 +77,12 @@ TEST_CASE("an imported state survives early crashes, and reaches a node that joi
     node second{in, 2};
     first.start(memory_store{});
     for (int i = 0; i < 10; ++i) first.call(example::append{"a", "x"}, seconds(1));
-    first.process->calls.add({.how = delivery::entry_at_most_once,
-                              .until = first.computer.now() + seconds(60),
-                              .handler = &first},
-                             std::array{synod::machine::detail::seal_verb, std::byte{1}});
-    first.process->turn();
+    first.process->node().own_calls().add(
+        {.how = delivery::entry_at_most_once,
+         .until = first.computer.now() + seconds(60),
+         .handler = &first},
+        std::array{synod::machine::detail::seal_verb, std::byte{1}});
+    first.process->node().turn();
     in.world.run_for(seconds(1));
     first.crash();
     any_log log{first.log};
@@ -143,7 +145,7 @@ TEST_CASE("a query is woken by the command that the database runs next",
   only.call<waking_store>(example::get{"a"}, milliseconds(20));
   only.call<waking_store>(example::put{"a", ""}, milliseconds(20));
   REQUIRE(only.done == 2);
-  REQUIRE(only.process->group.member().group().disk->drain().code == errc::ok);  // both at once
+  REQUIRE(only.process->node().state().inner().disk()->drain().code == errc::ok);  // both at once
   in.world.run_for(seconds(2));
   CHECK(only.done == 4);
 }

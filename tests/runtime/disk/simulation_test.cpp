@@ -65,14 +65,14 @@ TEST_CASE("a node starts after a crash between loading a snapshot and the log's 
   sim::network net{world};
   std::deque<sim::service_computer> computers;
   std::array<std::shared_ptr<sim::node_disk>, 3> logs;
-  std::array<std::unique_ptr<sim::service_process>, 3> nodes;
+  std::array<std::unique_ptr<sim::plain_process>, 3> nodes;
   auto const start = [&](std::size_t at) {
     synod::service_options options{
         .id = at + 1, .peers = "1=h:1,2=h:2,3=h:3", .snapshot_entries = 5};
     options.bootstrap = synod::bootstrap_policy::majority;
     options.open_log = [log = logs[at]](auto const&, auto&) { return synod::any_log{log}; };
-    nodes[at] = std::make_unique<sim::service_process>(
-        world, computers[at], options, synod::service_tuning{.keep_entries = 0},
+    nodes[at] = std::make_unique<sim::plain_process>(
+        computers[at], options, synod::service_tuning{.keep_entries = 0},
         synod::detail::erase_type<file_store>(
             file_store{directory.subdirectory(std::to_string(at))}));
   };
@@ -83,8 +83,8 @@ TEST_CASE("a node starts after a crash between loading a snapshot and the log's 
   start(0);
   start(1);
   for (int i = 0; i < 20; ++i) {
-    nodes[0]->calls.add_first(synod::machine::session_open{synod::seconds(600)});
-    nodes[0]->turn();
+    nodes[0]->node().own_calls().add_first(synod::machine::session_open{synod::seconds(600)});
+    nodes[0]->node().turn();
     world.run_for(synod::seconds(1));
   }
   logs[2]->on_entries = [&](synod::payload) {
@@ -92,7 +92,7 @@ TEST_CASE("a node starts after a crash between loading a snapshot and the log's 
   };
   start(2);
   world.run_for(synod::seconds(10));
-  REQUIRE(nodes[2]->group.member()->counters().snapshots_installed != 0);
+  REQUIRE(nodes[2]->node().current_metrics().counters.snapshots_installed != 0);
   computers[2].endpoint->kill(true);
   nodes[2].reset();
   logs[2]->power_off(0);

@@ -70,9 +70,9 @@ class net_rig {
       shard_process& process = processes_.emplace_back(world, net, id);
       one.process = &process;
       process.node =
-          make_shard_node({process.alarms(), process, *one.disk, one.machine, one.make_state,
+          make_shard_node({process.alarms(), process,
                            [&one](service_error const& why) { one.failure = why.what(); }},
-                          one.options);
+                          {*one.disk, one.machine, one.make_state}, one.options);
       try {
         process.node->start();
         one.failure.clear();

@@ -2,14 +2,12 @@
 // The client of all services, and what it shares with nodes.
 #pragma once
 
-#include "synod/adapters/asio/client_host.hpp"
-#include "synod/adapters/asio/detail/host_definitions.ipp"
-#include "synod/client.hpp"
+#include "synod/runtime/asio/client_host.hpp"
+#include "synod/runtime/asio/host_definitions.ipp"
 
-namespace synod::inline SYNOD_ABI::adapters {
+namespace synod::inline SYNOD_ABI::runtime {
 
-template std::shared_ptr<call_host> start_client<client_host>(
-    boost::asio::io_context&, std::span<synod::detail::call_type const>,
-    runtime::client_calls const&, client_options const&, synod::detail::program_types);
+template started_host<adapters::call_host> start_client<>(boost::asio::io_context&,
+                                                          client_options const&, client_program);
 
-}  // namespace synod::inline SYNOD_ABI::adapters
+}  // namespace synod::inline SYNOD_ABI::runtime

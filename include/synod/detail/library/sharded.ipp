@@ -3,21 +3,19 @@
 #pragma once
 
 #include "synod/runtime/asio/sharded_client_host.hpp"
-#include "synod/runtime/asio/sharded_node_host.hpp"
+#include "synod/runtime/asio/sharded_threads.hpp"
 
-namespace synod::inline SYNOD_ABI {
+namespace synod::inline SYNOD_ABI::runtime {
 
-template std::unique_ptr<runtime::sharding::shard_node> runtime::sharding::make_shard_node<
-    runtime::sharding::running_node>(runtime::sharding::node_environment, sharded_options const&);
+template std::unique_ptr<sharding::shard_node> sharding::make_shard_node<>(node_environment,
+                                                                           sharding::shard_setup,
+                                                                           sharded_options const&);
+template started_host<sharded_handle> start_sharded_node<>(boost::asio::io_context&,
+                                                           sharded_options const&,
+                                                           sharding::local_program const&,
+                                                           sharding::state_factory const&);
+template started_host<sharding::shard_calls> start_sharded_client<>(boost::asio::io_context&,
+                                                                    client_options const&,
+                                                                    sharding::local_program const&);
 
-namespace runtime {
-
-template std::shared_ptr<loop_host> start_sharded_node<sharded_node_host>(
-    boost::asio::io_context&, sharded_options const&, sharding::local_program const&,
-    sharding::state_factory const&);
-template std::shared_ptr<loop_host> start_sharded_client<sharded_client_host>(
-    boost::asio::io_context&, client_options const&, sharding::local_program const&);
-
-}  // namespace runtime
-
-}  // namespace synod::inline SYNOD_ABI
+}  // namespace synod::inline SYNOD_ABI::runtime

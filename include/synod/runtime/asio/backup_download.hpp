@@ -22,16 +22,16 @@
 #include "synod/adapters/random_bits.hpp"
 #include "synod/base/abi.hpp"
 #include "synod/runtime/node/admin_calls.hpp"
+#include "synod/runtime/plain/service_node.hpp"
 #include "synod/service/detail/scheduler.hpp"
 #include "synod/service/service_options.hpp"
 
 namespace synod::inline SYNOD_ABI::runtime {
 
-/// `Node` is a `service_node`, which owns this object. For the thread of its loop.
-template <class Node>
+/// For the thread of the node's loop.
 class backup_download {
  public:
-  explicit backup_download(Node& node) noexcept : node_(node) {}
+  explicit backup_download(adapters::service_node& node) noexcept : node_(node) {}
 
   bool is_held() const noexcept { return current_ != nullptr; }
   std::vector<std::byte> serve(read_backup_part const& request) {
@@ -94,7 +94,7 @@ class backup_download {
     expiry_ = clock.start_timer(clock.now() + idle_timeout, [this](bool) { current_.reset(); });
   }
 
-  Node& node_;
+  adapters::service_node& node_;
   std::shared_ptr<transfer> current_;
   synod::detail::scheduler::timer expiry_;
 };

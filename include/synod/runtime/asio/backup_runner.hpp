@@ -18,19 +18,20 @@
 #include "synod/adapters/detail/backup_file.hpp"
 #include "synod/base/abi.hpp"
 #include "synod/base/chrono.hpp"
-#include "synod/runtime/asio/backup_taker.hpp"
+#include "synod/runtime/asio/backup_download.hpp"
 #include "synod/runtime/asio/loop_bridge.hpp"
 #include "synod/runtime/node/disk_state.hpp"
 #include "synod/runtime/plain/backup_source.hpp"
+#include "synod/runtime/plain/backup_taker.hpp"
+#include "synod/runtime/plain/service_node.hpp"
 #include "synod/service/go_on_alone.hpp"
 
 namespace synod::inline SYNOD_ABI::runtime {
 
-/// `Node` is a `service_node`.
-template <class Node>
 class backup_runner final : public backup_taker {
  public:
-  backup_runner(boost::asio::io_context& loop, Node& node, outstanding_calls& calls)
+  backup_runner(boost::asio::io_context& loop, adapters::service_node& node,
+                outstanding_calls& calls)
       : bridge_(loop), node_(node), calls_(calls) {}
   ~backup_runner() { stop(); }
 
@@ -61,6 +62,11 @@ class backup_runner final : public backup_taker {
           bridge_.post([on_end = std::move(tell), problem] { on_end(problem); });
         });
   }
+  std::vector<std::byte> serve(read_backup_part const& request) override {
+    return download_.serve(request);
+  }
+  bool holds_download() const noexcept override { return download_.is_held(); }
+
   void stop() override {
     bridge_.close();
     if (worker_.joinable()) worker_.join();
@@ -87,8 +93,7 @@ class backup_runner final : public backup_taker {
   static instant now() { return from_chrono(std::chrono::steady_clock::now()); }
   static void pause() { std::this_thread::sleep_for(std::chrono::milliseconds(5)); }
   std::uint64_t index_offset() const {
-    return std::remove_cvref_t<decltype(node_.state())>::history_access::of(node_.state())
-        .index_offset;
+    return machine::sessions<any_machine>::history_access::of(node_.state()).index_offset;
   }
   std::uint64_t era_bound() const {
     return std::max(synod::detail::unix_microseconds(),
@@ -96,8 +101,8 @@ class backup_runner final : public backup_taker {
   }
   void on_loop(std::string const& path, std::function<void()> const& step) {
     bool const ran = bridge_.run([&] {
-      if (std::string const why = node_.failure(); !why.empty())
-        adapters::detail::throw_backup_error(path, why);
+      if (maybe_error const& why = node_.failure())
+        adapters::detail::throw_backup_error(path, why->what());
       step();
     });
     if (!ran) adapters::detail::throw_backup_error(path, "the service has stopped");
@@ -195,18 +200,13 @@ class backup_runner final : public backup_taker {
   }
 
   loop_bridge bridge_;
-  Node& node_;
+  adapters::service_node& node_;
   outstanding_calls& calls_;
   backup_barrier barrier_;
   std::atomic<bool> is_busy_{false};
+  backup_download download_{node_};
   std::thread worker_;
 };
-
-template <class Node>
-std::shared_ptr<backup_taker> make_backup_runner(boost::asio::io_context& loop, Node& node,
-                                                 outstanding_calls& calls) {
-  return std::make_shared<backup_runner<Node>>(loop, node, calls);
-}
 
 }  // namespace synod::inline SYNOD_ABI::runtime
 

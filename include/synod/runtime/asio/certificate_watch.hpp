@@ -6,15 +6,15 @@
 
 #include <cstdint>
 #include <ctime>
-#include <string>
 
 #include "synod/base/abi.hpp"
 #include "synod/runtime/node/alarm_queue.hpp"
+#include "synod/runtime/node/node.hpp"
 #include "synod/wire/encryption.hpp"
 
 namespace synod::inline SYNOD_ABI::runtime {
 
-class certificate_watch {
+class certificate_watch final : public certificate_source {
  public:
   /// `tls` is null, or outlives the watch.
   certificate_watch(alarm_queue& alarms, adapters::encryption* tls) : alarms_(alarms), tls_(tls) {}
@@ -26,14 +26,13 @@ class certificate_watch {
   }
   void stop() { alarm_.cancel(); }
 
-  /// In Unix time; 0 without a certificate.
-  std::uint64_t expires_at() const noexcept { return tls_ != nullptr ? tls_->expires_at() : 0; }
-  /// Why `/readyz` fails: the certificate, or else `otherwise`.
-  std::string unready(std::string const& otherwise) const {
-    bool const has_expired =
-        expires_at() != 0 && expires_at() < static_cast<std::uint64_t>(std::time(nullptr));
-    return has_expired ? "its certificate has expired" : otherwise;
+  std::uint64_t expires_at() const noexcept override {
+    return tls_ != nullptr ? tls_->expires_at() : 0;
   }
+  bool has_expired() const noexcept override {
+    return expires_at() != 0 && expires_at() < static_cast<std::uint64_t>(std::time(nullptr));
+  }
+  bool reload() override { return tls_ == nullptr || tls_->reload_certificates(); }
 
  private:
   alarm_queue& alarms_;

@@ -5,7 +5,6 @@
 #include "synod/base/detail/suspend_macros.inc"
 
 #include <boost/asio/io_context.hpp>
-#include <chrono>
 #include <functional>
 #include <memory>
 #include <mutex>
@@ -14,7 +13,6 @@
 #include <utility>
 
 #include "synod/base/abi.hpp"
-#include "synod/base/chrono.hpp"
 #include "synod/base/detail/linkage.hpp"
 #include "synod/runtime/asio/any_handler.hpp"
 #include "synod/runtime/asio/loop_scheduler.hpp"
@@ -31,7 +29,7 @@ void post_while_alive(boost::asio::io_context& loop, std::weak_ptr<Owner> owner,
 }
 
 /// Owned by a `shared_ptr`. Its virtual functions are inline, for the reason in `loop_scheduler`.
-class loop_host {
+class loop_host : public std::enable_shared_from_this<loop_host> {
  public:
   // --- from any thread ---
 
@@ -44,8 +42,10 @@ class loop_host {
   /// Gets ready to stop, and then calls `ready`, perhaps at once. Calls in flight continue.
   virtual void prepare_to_stop(std::function<void()> const& ready) { ready(); }
   /// Before a `stop` that cannot wait.
-  virtual void revoke_leases_now() {
-    if (!is_stopped_) scheduler_->stopping.cancel();
+  void revoke_leases_now() {
+    if (is_stopped_) return;
+    scheduler_->stopping.cancel();
+    if (scheduler_->is_stop_delayed()) send_now();
   }
   /// Ends all calls and closes everything before it returns.
   void stop();
@@ -54,18 +54,19 @@ class loop_host {
   loop_host(boost::asio::io_context& loop, std::function<void(std::string_view)> events);
   ~loop_host() = default;
 
-  static instant now() { return from_chrono(std::chrono::steady_clock::now()); }
-
+  /// See `node`.
+  virtual void send_now() {}
   /// Closes connections: nobody is served any more.
   virtual void end() noexcept = 0;
-  /// Writes and closes files, which may take long. All callers have been told.
-  virtual void close() noexcept {}
-  /// The part of `stop` before `close`.
-  virtual void end_calls_and_timers() {
-    end();
-    scheduler_->stop();
-  }
+  /// After the timers have stopped: notifies the last callers, and writes and closes files.
+  virtual void close() {}
 
+  /// For `node_environment::post`.
+  std::function<void(std::function<void()>)> poster() {
+    return [this](std::function<void()> task) {
+      post_while_alive(loop_, weak_from_this(), std::move(task));
+    };
+  }
   void say(std::string_view event) const;
   std::function<void(std::string_view)> event_sink() const;
   /// Stops after the current event.
@@ -77,8 +78,6 @@ class loop_host {
   bool is_stopped_ = false;
 
  private:
-  virtual std::weak_ptr<loop_host> weak_loop_host() = 0;
-
   std::function<void(std::string_view)> events_;
   mutable std::mutex failure_mutex_;
 };

@@ -15,7 +15,8 @@ SYNOD_INLINE loop_host::loop_host(boost::asio::io_context& loop,
 
 SYNOD_INLINE void loop_host::stop() {
   if (std::exchange(is_stopped_, true)) return;
-  end_calls_and_timers();
+  end();
+  scheduler_->stop();
   close();
 }
 
@@ -40,7 +41,7 @@ SYNOD_INLINE void loop_host::fail(std::string const& why, failure_kind kind) {
     std::lock_guard const lock(failure_mutex_);
     failure_.emplace(why, kind);
   }
-  post_while_alive(loop_, weak_loop_host(), [this] { stop(); });
+  post_while_alive(loop_, weak_from_this(), [this] { stop(); });
 }
 
 }  // namespace synod::inline SYNOD_ABI::runtime

@@ -77,14 +77,6 @@ class node_runner final : public node_driver, public std::enable_shared_from_thi
   alarm_queue node_{*this};
 };
 
-/// A base class, so that the runner is constructed before another base class that uses it.
-struct runner_owner {
-  explicit runner_owner(boost::asio::io_context& loop)
-      : runner(std::make_shared<node_runner>(loop)) {}
-
-  std::shared_ptr<node_runner> runner;
-};
-
 }  // namespace synod::inline SYNOD_ABI::runtime
 
 #include "synod/base/detail/restore_macros.inc"

@@ -9,23 +9,23 @@
 
 #include "synod/base/abi.hpp"
 #include "synod/runtime/asio/node_runner.hpp"
-#include "synod/runtime/asio/sharded_host.hpp"
+#include "synod/runtime/asio/start_sharded.hpp"
 #include "synod/runtime/shard/calls/shard_client.hpp"
 
 namespace synod::inline SYNOD_ABI::runtime {
 
-class sharded_client_host final : public sharded_host {
+class sharded_client_host final : public loop_host {
  public:
   sharded_client_host(boost::asio::io_context& loop, client_options const& options,
                       sharding::local_program const& machine)
-      : sharded_host(loop, options.events),
+      : loop_host(loop, options.events),
         tls_(runtime::open(options.tls, false, event_sink())),
         runner_(std::make_shared<node_runner>(loop)),
         client_(runner_->node(), host_timers(), with_own_events(options), machine, tls_.get()) {
     client_.start();
   }
 
-  sharding::shard_calls& router() const override { return client_.calls(); }
+  sharding::shard_calls& router() const { return client_.calls(); }
 
  private:
   client_options with_own_events(client_options options) {
@@ -41,10 +41,11 @@ class sharded_client_host final : public sharded_host {
 };
 
 template <class Host>
-std::shared_ptr<loop_host> start_sharded_client(boost::asio::io_context& loop,
-                                                client_options const& options,
-                                                sharding::local_program const& machine) {
-  return std::make_shared<Host>(loop, options, machine);
+started_host<sharding::shard_calls> start_sharded_client(boost::asio::io_context& loop,
+                                                         client_options const& options,
+                                                         sharding::local_program const& machine) {
+  auto const host = std::make_shared<Host>(loop, options, machine);
+  return {host, host->router()};
 }
 
 }  // namespace synod::inline SYNOD_ABI::runtime

@@ -27,28 +27,22 @@ class catch_up_watch {
 
   /// Call this after the replica has handled the message.
   template <class Replica>
-  void received(Replica const& node, [[maybe_unused]] auto const& message, instant now) noexcept {
+  void received(Replica const& node, auto const& message, instant now) noexcept {
     leadership const known = node.core().leadership();
     if (!known.leader) return;
-    if constexpr (requires { message.term < known.ballot; }) {
-      if (message.term < known.ballot) return;
+    if (message.term < known.ballot) return;
+    auto const chunk = Replica::core_type::chunk_of(message);
+    if (chunk && chunk->at.index > node.applied()) {
+      commit_ = std::max(commit_, chunk->at.index);
+      phase_ = SYNOD_MUTANT(stays_ready_when_behind, phase::snapshot, phase_);
+      is_far_behind_ = true;
     }
-    if constexpr (installs_snapshots<typename Replica::core_type>) {
-      auto const chunk = Replica::core_type::chunk_of(message);
-      if (chunk && chunk->at.index > node.applied()) {
-        commit_ = std::max(commit_, chunk->at.index);
-        phase_ = SYNOD_MUTANT(stays_ready_when_behind, phase::snapshot, phase_);
-        is_far_behind_ = true;
-      }
-    }
-    if constexpr (requires { message.commit; }) {
-      if (message.commit == log_index{}) return;
-      commit_ = std::max(commit_, message.commit);
-      if (!knows_commit()) {
-        phase_ = phase::behind;
-        is_far_behind_ = is_far_behind_ || node.core().commit() < commit_;
-        take_sample(now);
-      }
+    if (message.commit == log_index{}) return;
+    commit_ = std::max(commit_, message.commit);
+    if (!knows_commit()) {
+      phase_ = phase::behind;
+      is_far_behind_ = is_far_behind_ || node.core().commit() < commit_;
+      take_sample(now);
     }
     measure(node, now);
   }
@@ -91,10 +85,8 @@ class catch_up_watch {
   static constexpr duration caught_up_lag = milliseconds(500);
   static constexpr duration unready_lag = seconds(3);
 
-  static bool has_inherited_backlog([[maybe_unused]] auto const& node) noexcept {
-    if constexpr (requires { node.core().observe().term_start; })
-      return node.applied() < node.core().observe().term_start;
-    return false;
+  static bool has_inherited_backlog(auto const& node) noexcept {
+    return node.applied() < node.core().observe().term_start;
   }
 
   /// Snapshot chunks do not carry the leader's commit index.

@@ -110,6 +110,7 @@ class client_port final : private link_protocol {
   }
 
   peer_links& links() noexcept { return links_; }
+  peer_network& network() const noexcept { return links_.network(); }
   peer_link* link_to(client_id client) const noexcept { return links_.link_to({client}); }
   std::size_t size() const noexcept { return links_.connected(); }
   std::uint64_t rejections() const noexcept { return rejections_; }

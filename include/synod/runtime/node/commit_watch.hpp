@@ -23,39 +23,39 @@ class commit_watch {
  public:
   /// After each turn. `core_time` is by the core's clock.
   template <class Replica>
-  void turn([[maybe_unused]] Replica& node, [[maybe_unused]] instant now,
-            [[maybe_unused]] instant core_time) noexcept {
-    if constexpr (reconfigurable<typename Replica::core_type> &&
-                  requires { node.core().observe().peers; }) {
-      auto const& state = node.core().observe();
-      if (now < due_) return;
-      due_ = now + duration{4 * state.options.election_timeout.ns};
-      log_index const awaited = awaited_;
-      std::uint64_t const acknowledged = acknowledged_;
-      awaited_ = node.core().leadership().leads ? state.on_disk.last() : log_index{};
-      acknowledged_ = state.term.value;
-      for (std::size_t place = 0; place < state.member_count(); ++place) {
-        if (place != state.own_place() && state.peers[place].match_index < awaited_)
-          acknowledged_ += state.peers[place].match_index.value;
-      }
-      // A transfer would interrupt a follower that is catching up.
-      if (state.commit >= awaited || awaited_ == log_index{} || acknowledged_ != acknowledged ||
-          node.core().sends_snapshot())
-        return;
-      node_id const other = successor(state, awaited, core_time);
-      if (SYNOD_MUTANT(hung_followers_keep_the_leader, other != node_id{}, false))
-        node.transfer_leadership(other, now);
+  void turn(Replica& node, instant now, instant core_time) noexcept {
+    auto const& state = node.core().observe();
+    if (now < due_ || !changes_members(node.core())) return;
+    due_ = now + duration{4 * state.options.election_timeout.ns};
+    log_index const awaited = awaited_;
+    std::uint64_t const acknowledged = acknowledged_;
+    awaited_ = node.core().leadership().leads ? state.on_disk.last() : log_index{};
+    acknowledged_ = state.term.value;
+    for (std::size_t place = 0; place < state.member_count(); ++place) {
+      if (place != state.own_place() && state.peers[place].match_index < awaited_)
+        acknowledged_ += state.peers[place].match_index.value;
     }
+    // A transfer would interrupt a follower that is catching up.
+    if (state.commit >= awaited || awaited_ == log_index{} || acknowledged_ != acknowledged ||
+        node.core().sends_snapshot())
+      return;
+    node_id const other = successor(node.core(), awaited, core_time);
+    if (SYNOD_MUTANT(hung_followers_keep_the_leader, other != node_id{}, false))
+      node.transfer_leadership(other, now);
   }
 
  private:
+  static bool changes_members([[maybe_unused]] auto const& core) noexcept {
+    if constexpr (requires { core.synod_changes_members(); }) return core.synod_changes_members();
+    return true;
+  }
   /// 0 if no other leader could do better.
-  static node_id successor(auto const& state, log_index awaited, instant now) noexcept {
+  static node_id successor(auto const& core, log_index awaited, instant now) noexcept {
+    auto const& state = core.observe();
     auto const is_quorum = [&](bool with_leader, auto const& counts) {
-      return raft::reached_by_quorum(state, log_index{with_leader ? 1U : 0U},
-                                     [&](std::size_t place) {
-                                       return log_index{counts(place) ? 1U : 0U};
-                                     }) != log_index{};
+      return core.synod_is_commit_quorum(state.places_where([&](std::size_t place) {
+        return place == state.own_place() ? with_leader : counts(place);
+      }));
     };
     auto const has_it = [&](std::size_t place) {
       return state.peers[place].match_index >= awaited;

@@ -25,13 +25,11 @@ class disk_watch {
     awaited_ = awaited;
     since_ = now;
   }
-  /// Likewise for a single group. Does nothing unless the core is Raft, Paxos or Zab.
-  void turn([[maybe_unused]] auto const& core, [[maybe_unused]] instant now) noexcept {
-    if constexpr (requires { core.observe().writes; }) {
-      auto const& writes = core.observe().writes;
-      observe(writes.outstanding() == 0 ? 0 : writes.latest().sequence - writes.outstanding() + 1,
-              now);
-    }
+  /// Likewise for a single group.
+  void turn(auto const& core, instant now) noexcept {
+    auto const& writes = core.observe().writes;
+    observe(writes.outstanding() == 0 ? 0 : writes.latest().sequence - writes.outstanding() + 1,
+            now);
   }
   /// Empty if the disk works.
   std::string unready(instant now) const {

@@ -95,18 +95,16 @@ class durable_marks {
 
   /// Understands the messages of Raft, Paxos and Zab, and ignores others.
   template <class Message>
-  void observe([[maybe_unused]] node_id from, [[maybe_unused]] Message const& message) noexcept {
-    if constexpr (raft::is_message<Message>) {
-      bool const acknowledges = message.type == raft::message_type::append_reply && message.yes;
-      bool const votes = message.type == raft::message_type::vote_reply && message.yes;
-      if (!acknowledges && !votes && message.type != raft::message_type::append) return;
-      durable_position const reached{message.term.value,
-                                     acknowledges ? message.position.index.value : 0};
-      auto const found = peers_.find(from);
-      if (found == peers_.end() || reached <= found->second.mark.position) return;
-      found->second.mark.position = reached;
-      found->second.mark.life = found->second.current;
-    }
+  void observe(node_id from, Message const& message) noexcept {
+    bool const acknowledges = message.type == raft::message_type::append_reply && message.yes;
+    bool const votes = message.type == raft::message_type::vote_reply && message.yes;
+    if (!acknowledges && !votes && message.type != raft::message_type::append) return;
+    durable_position const reached{message.term.value,
+                                   acknowledges ? message.position.index.value : 0};
+    auto const found = peers_.find(from);
+    if (found == peers_.end() || reached <= found->second.mark.position) return;
+    found->second.mark.position = reached;
+    found->second.mark.life = found->second.current;
   }
 
   durable_mark of(node_id peer) const noexcept {

@@ -32,7 +32,8 @@
 
 namespace synod::inline SYNOD_ABI::runtime {
 
-/// `Machine` is a `sessions`. `Self` connects the replica to its node, and defines:
+/// `Machine` is a `sessions`, and `Core` has Raft's messages. `Self` connects the replica to its
+/// node, and defines:
 ///
 /// | function                                  | purpose                                        |
 /// |-------------------------------------------|------------------------------------------------|
@@ -46,24 +47,20 @@ namespace synod::inline SYNOD_ABI::runtime {
 /// It may also hide the public members that are marked as defaults.
 template <class Self, class Core, class Machine>
 class hosted_group {
-  static constexpr bool takes_chunks = raft::is_message<typename Core::message>;
-
   static constexpr bool may_be_on_disk = runtime::may_be_on_disk<Machine>;
 
   struct sender {
     Self* group;
     bool send(node_id to, typename Core::message const& message, payload entries) noexcept {
-      if constexpr (takes_chunks) {
-        if (message.type == raft::message_type::snapshot)
-          return group->send_chunks(to, message, entries);
-        if (group->waits_in_vain(to)) return false;
-        if (message.type == raft::message_type::append && group->awaits_compaction(to, message))
-          return false;
-        if (message.type == raft::message_type::append_reply && group->is_lagging()) {
-          auto marked = message;
-          marked.total = 1;
-          return group->transmit(to, marked, entries);
-        }
+      if (message.type == raft::message_type::snapshot)
+        return group->send_chunks(to, message, entries);
+      if (group->waits_in_vain(to)) return false;
+      if (message.type == raft::message_type::append && group->awaits_compaction(to, message))
+        return false;
+      if (message.type == raft::message_type::append_reply && group->is_lagging()) {
+        auto marked = message;
+        marked.total = 1;
+        return group->transmit(to, marked, entries);
       }
       return group->transmit(to, message, entries);
     }
@@ -261,18 +258,14 @@ class hosted_group {
 
   /// A follower whose database is far behind drops appends, as one with a hung disk does. During a
   /// load it takes them: the leader might not keep them for so long. `weight`: see `node_driver`.
-  bool lacks_room_for([[maybe_unused]] auto const& message,
-                      [[maybe_unused]] std::uint64_t weight) const noexcept {
-    if constexpr (takes_chunks) {
-      if (!disk || !replica_ || message.type != raft::message_type::append) return false;
-      log_index const applied = replica_->applied();
-      log_index const commit = replica_->core().commit();
-      return SYNOD_MUTANT(backlog_has_no_limit, applied < commit, false) &&
-             store_.run_at(next(applied)) && store_.run_at(commit) &&
-             weight * store_.bytes_of(next(applied), commit) >
-                 std::max(max_held_bytes_, 16 * space_rules::mib);
-    }
-    return false;
+  bool lacks_room_for(auto const& message, std::uint64_t weight) const noexcept {
+    if (!disk || !replica_ || message.type != raft::message_type::append) return false;
+    log_index const applied = replica_->applied();
+    log_index const commit = replica_->core().commit();
+    return SYNOD_MUTANT(backlog_has_no_limit, applied < commit, false) &&
+           store_.run_at(next(applied)) && store_.run_at(commit) &&
+           weight * store_.bytes_of(next(applied), commit) >
+               std::max(max_held_bytes_, 16 * space_rules::mib);
   }
 
   // --- defaults ---
@@ -321,10 +314,8 @@ class hosted_group {
         rejections.on_failure(self(), failure);
         return replica_->stop(failure, now);
       }
-      if constexpr (takes_chunks) {
-        send_full_snapshots();
-        disk->set_open_transfer(spare_disk != 0 && has_open_transfer());
-      }
+      send_full_snapshots();
+      disk->set_open_transfer(spare_disk != 0 && has_open_transfer());
       if (disk->take_need_for_entry()) propose_unanswered(framed_marker(0), now);
     }
   }
@@ -356,7 +347,7 @@ class hosted_group {
         return token && host != nullptr && host->check.expects(id_, *token);
       };
     }
-    if constexpr (takes_chunks && requires { store_.wide().resume_snapshot(); }) {
+    if constexpr (requires { store_.wide().resume_snapshot(); }) {
       if (SYNOD_MUTANT(restart_ends_the_transfer, true, false))
         partial_snapshot_ = store_.wide().resume_snapshot();
     }
@@ -433,19 +424,14 @@ class hosted_group {
 
   /// A new member must get a snapshot instead of entries that it would replay differently, even
   /// while that snapshot is still being saved.
-  bool awaits_compaction([[maybe_unused]] node_id to,
-                         [[maybe_unused]] auto const& append) const noexcept {
-    if constexpr (takes_snapshots && synod::detail::keeps_history<Machine> &&
-                  requires { replica_->core().observe().all_vote; }) {
-      auto const& state = replica_->core().observe();
-      if (state.all_vote || append.count == 0 || !replica_->settings().logs_initial_state ||
-          !is_saveable())
-        return false;
-      log_index const last = Machine::history_access::last_unrepeatable(replica_->machine());
-      return SYNOD_MUTANT(newcomers_outrun_the_snapshot, append.position.index < last, false) &&
-             !raft::votes_in(state.in_force.who, to);
-    }
-    return false;
+  bool awaits_compaction(node_id to, auto const& append) const noexcept {
+    auto const& state = replica_->core().observe();
+    if (state.all_vote || append.count == 0 || !replica_->settings().logs_initial_state ||
+        !is_saveable())
+      return false;
+    log_index const last = Machine::history_access::last_unrepeatable(replica_->machine());
+    return SYNOD_MUTANT(newcomers_outrun_the_snapshot, append.position.index < last, false) &&
+           !raft::votes_in(state.in_force.who, to);
   }
   /// Such a follower gets no heartbeats. If commits need it, another leader must serve it.
   bool waits_in_vain(node_id follower) const noexcept {

@@ -40,24 +40,19 @@ class leadership_yield {
 
  private:
   /// After a lost connection, a voter that is ready campaigns at once.
-  static bool is_failing_over([[maybe_unused]] auto const& core) noexcept {
-    if constexpr (requires { core.observe().quick_elections; })
-      return core.observe().quick_elections != 0;
-    return false;
+  static bool is_failing_over(auto const& core) noexcept {
+    return core.observe().quick_elections != 0;
   }
   template <class Replica>
-  static bool hand_over([[maybe_unused]] Replica& node, [[maybe_unused]] instant now) noexcept {
-    if constexpr (reconfigurable<typename Replica::core_type>) {
-      // A voter that is being replaced comes last.
-      for (bool const may_retire :
-           {false, SYNOD_MUTANT(yields_to_no_retiring_voter, true, false)}) {
-        for (group_member const& one : node.core().members().who.members) {
-          if (!one.incoming || (one.retiring && !may_retire) ||
-              one.node == node.core().leadership().leader || !node.core().keeps_up(one.node, now))
-            continue;
-          node.transfer_leadership(one.node, now);
-          return true;
-        }
+  static bool hand_over(Replica& node, instant now) noexcept {
+    // A voter that is being replaced comes last.
+    for (bool const may_retire : {false, SYNOD_MUTANT(yields_to_no_retiring_voter, true, false)}) {
+      for (group_member const& one : node.core().members().who.members) {
+        if (!one.incoming || (one.retiring && !may_retire) ||
+            one.node == node.core().leadership().leader || !node.core().keeps_up(one.node, now))
+          continue;
+        node.transfer_leadership(one.node, now);
+        return true;
       }
     }
     return false;

@@ -75,48 +75,44 @@ inline bool is_client_limit(adapters::peer_refusal const& refusal) noexcept {
   return refusal.why == adapters::hello_refusal::stops && !refusal.found.empty();
 }
 
-/// A node that holds queries until they are cancelled; see the same functions of `replica`.
-class query_holder : public access_rules {
+/// The node behind a `client_table`. See the same functions of `replica`.
+class client_handler : public access_rules {
  public:
-  /// For clients that name a flow. Others go through the `Node`.
-  virtual void propose_in(flow_id flow, ticket id, payload entries) noexcept = 0;
-  virtual void query_in(flow_id flow, ticket id, std::span<std::byte const> query) noexcept = 0;
-  virtual void query_stale_in(flow_id flow, ticket id, std::span<std::byte const> query,
-                              log_index /*min_index*/) noexcept {
-    query_in(flow, id, query);
-  }
-  virtual cluster_identity identity() const { return {}; }
+  virtual void propose(flow_id flow, ticket id, payload entries) noexcept = 0;
+  virtual void query(flow_id flow, ticket id, std::span<std::byte const> question) noexcept = 0;
+  virtual void query_stale(flow_id flow, ticket id, std::span<std::byte const> question,
+                           log_index min_index) noexcept = 0;
   virtual void cancel_query(ticket id) noexcept = 0;
   virtual void read_barrier(ticket id) noexcept = 0;
-  virtual runtime::call_catalog const* catalog() const noexcept { return nullptr; }
-  bool takes_stamps() const override { return catalog() != nullptr && !catalog()->empty(); }
+  /// After each request.
+  virtual void on_request() noexcept = 0;
+
+  virtual cluster_identity identity() const = 0;
+  /// Empty for a byte-level machine.
+  virtual call_catalog const& catalog() const noexcept = 0;
+  bool takes_stamps() const override { return !catalog().empty(); }
   /// Of a proposal with several entries.
-  virtual std::size_t max_proposal_bytes() const noexcept { return SIZE_MAX; }
+  virtual std::size_t max_proposal_bytes() const noexcept = 0;
   /// Returns the response if the query is for the node and not for its state machine.
-  virtual std::optional<std::vector<std::byte>> administer(std::span<std::byte const>) {
-    return std::nullopt;
-  }
+  virtual std::optional<std::vector<std::byte>> administer(std::span<std::byte const>) = 0;
 
  protected:
-  ~query_holder() = default;
+  ~client_handler() = default;
 };
 
-/// `Node` has `propose(ticket, payload)`, `query(ticket, bytes)` and `turn()`, and outlives the
-/// table.
-template <class Node>
+/// The handler outlives the table.
 class client_table final : private client_codec {
  public:
-  client_table(alarm_queue& host, adapters::peer_options const& options, Node& node,
+  client_table(alarm_queue& host, adapters::peer_options const& options, client_handler& node,
                std::string cluster, client_calls known, std::size_t max_clients,
-               client_port::warning_sink warn, query_holder* holder = nullptr)
+               client_port::warning_sink warn)
       : node_(node),
-        holder_(holder),
         cluster_(std::move(cluster)),
         known_(std::move(known)),
         requests_(host.driver()),
         port_(host, options, max_clients, *this, std::move(warn)) {}
 
-  peer_network& network() noexcept { return port_.links().network(); }
+  peer_network& network() const noexcept { return port_.network(); }
   client_port& port() noexcept { return port_; }
   client_port const& port() const noexcept { return port_; }
   std::size_t size() const noexcept { return port_.size(); }
@@ -125,7 +121,7 @@ class client_table final : private client_codec {
 
   void on_answer(ticket id, answer const& what) {
     auto const request = requests_.on_answer(id, what.what);
-    if (request && request->guarded) port_.guard().on_answer(*holder_, *request->guarded, what);
+    if (request && request->guarded) port_.guard().on_answer(node_, *request->guarded, what);
     peer_link* const to = request ? port_.link_to(request->from) : nullptr;
     if (to == nullptr) return;
     auto const reply = request->is_query
@@ -146,9 +142,7 @@ class client_table final : private client_codec {
  private:
   using verdict = std::optional<adapters::peer_refusal>;
 
-  cluster_identity identity() const override {
-    return holder_ != nullptr ? holder_->identity() : cluster_identity{};
-  }
+  cluster_identity identity() const override { return node_.identity(); }
   result<verdict> check_hello(peer_link& link, std::span<std::byte const> body) override {
     auto const hello = adapters::read_hello(body);
     if (!hello) return hello.error();
@@ -172,24 +166,15 @@ class client_table final : private client_codec {
     }
     return verdict{};
   }
-  runtime::call_catalog const* catalog() const {
-    return holder_ != nullptr ? holder_->catalog() : nullptr;
-  }
   bool sends_schemas(adapters::peer_hello const& to) const {
-    return catalog() != nullptr && catalog()->differs_from(to.from.process);
+    return node_.catalog().differs_from(to.from.process);
   }
   adapters::peer_refusal refusal_at_limit(std::string const& why) const override {
     return {adapters::hello_refusal::stops, why, {}};
   }
   void welcome(peer_link& link) override {
-    if (catalog() != nullptr) {
-      link.send(2, frame_kind::ready, {}, ready_level::typed, catalog()->hash());
-      if (sends_schemas(*link.hello)) link.send(2, frame_kind::ready, {}, catalog()->schemas());
-    } else if (holder_ != nullptr) {
-      link.send(2, frame_kind::ready, {}, ready_level::bytes);
-    } else {
-      link.send(2, frame_kind::ready, {});
-    }
+    link.send(2, frame_kind::ready, {}, ready_level::typed, node_.catalog().hash());
+    if (sends_schemas(*link.hello)) link.send(2, frame_kind::ready, {}, node_.catalog().schemas());
   }
   std::optional<error> on_request(client_id from, peer_link& link, frame_kind kind,
                                   std::span<std::byte const> body) override {
@@ -198,28 +183,25 @@ class client_table final : private client_codec {
     if (!in) return in.error();
     ticket const id{++tickets_ | client_ticket_bit};
     // A client has one flow, whatever number it gives.
-    flow_id flow{holder_ != nullptr ? in->what.offset : 0};
+    flow_id flow{in->what.offset};
     if (flow.is_paced()) flow = flow_id::of(mix64(from));
     if (in->what.type == forwarded_type::query) {
-      requests_.add(id, {from, in->what.number, 1, holder_ != nullptr, 0, 0, flow});
-      if (holder_ != nullptr && !port_.guard().permits_query(*holder_, *link.client, in->bytes)) {
+      requests_.add(id, {from, in->what.number, 1, true, 0, 0, flow});
+      if (!port_.guard().permits_query(node_, *link.client, in->bytes)) {
         on_answer(id, denied_query());
-      } else if (auto const own =
-                     holder_ != nullptr ? holder_->administer(in->bytes) : std::nullopt) {
+      } else if (auto const own = node_.administer(in->bytes)) {
         on_answer(id, {outcome::response, 0, *own, refusal::stopped, {}});
-      } else if (flow == flow_id{}) {
-        node_.query(id, in->bytes);
-      } else if (in->what.leader) {
-        holder_->query_stale_in(flow, id, in->bytes, {in->what.leader->value});
+      } else if (flow != flow_id{} && in->what.leader) {
+        node_.query_stale(flow, id, in->bytes, {in->what.leader->value});
       } else {
-        holder_->query_in(flow, id, in->bytes);
+        node_.query(flow, id, in->bytes);
       }
-    } else if (holder_ != nullptr && in->what.type == forwarded_type::read_index) {
+    } else if (in->what.type == forwarded_type::read_index) {
       requests_.add(id, {from, in->what.number, 1});
-      holder_->read_barrier(id);
+      node_.read_barrier(id);
     } else if (in->what.type == forwarded_type::cancel_query) {
       for (ticket const held : requests_.queries(from, 0, in->what.number))
-        holder_->cancel_query(held);
+        node_.cancel_query(held);
     } else {
       auto const entries = parse_payload(in->bytes);
       if (in->what.type != forwarded_type::propose || !entries || entries->entries == 0 ||
@@ -227,26 +209,21 @@ class client_table final : private client_codec {
         return error{errc::bad_input, "request: not permitted for clients", 0};
       }
       requests_.add(id, {from, in->what.number, entries->entries, false, 0, 0, flow});
-      holder_ != nullptr ? propose_permitted(link, flow, id, *entries)
-                         : propose(flow, id, *entries);
+      propose_permitted(link, flow, id, *entries);
     }
-    node_.turn();
+    node_.on_request();
     return std::nullopt;
   }
   void propose_permitted(peer_link const& link, flow_id flow, ticket id, payload all) {
     auto const [entries, storage] =
-        port_.guard().admit(*holder_, link.client, all, holder_->max_proposal_bytes(),
+        port_.guard().admit(node_, link.client, all, node_.max_proposal_bytes(),
                             [this, id](answer const& what) { on_answer(id, what); });
     if (storage && storage->from) requests_.keep(id, storage);
-    propose(flow, id, entries);
-  }
-  void propose(flow_id flow, ticket id, payload entries) {
-    if (entries.entries == 0) return;
-    flow != flow_id{} ? holder_->propose_in(flow, id, entries) : node_.propose(id, entries);
+    if (entries.entries != 0) node_.propose(flow, id, entries);
   }
   void on_disconnect(client_id gone) override {
     for (ticket const held : requests_.queries(gone)) {
-      holder_->cancel_query(held);
+      node_.cancel_query(held);
       requests_.erase(held);
     }
   }
@@ -271,8 +248,7 @@ class client_table final : private client_codec {
     }
     return true;
   }
-  Node& node_;
-  query_holder* holder_;
+  client_handler& node_;
   std::string cluster_;
   client_calls known_;
   request_table requests_;

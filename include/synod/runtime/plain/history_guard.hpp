@@ -31,23 +31,23 @@
 #include "synod/runtime/plain/history_claim.hpp"
 #include "synod/runtime/plain/join_barrier.hpp"
 #include "synod/runtime/plain/member_registry.hpp"
+#include "synod/runtime/plain/node_settings.hpp"
 #include "synod/runtime/plain/peer_access.hpp"
+#include "synod/runtime/plain/plain_group.hpp"
 #include "synod/runtime/plain/probation.hpp"
-#include "synod/runtime/plain/quorum_hasher.hpp"
 #include "synod/runtime/plain/recovery_gate.hpp"
-#include "synod/runtime/plain/replica_host_options.hpp"
 #include "synod/service/era_options.hpp"
 
 namespace synod::inline SYNOD_ABI::runtime {
 
-/// `Replica` runs `sessions`, and `Table` is a `peer_table`. All references outlive the guard.
-template <class Replica, class Table>
+/// `Table` is a `peer_table`. All references outlive the guard.
+template <class Table>
 class history_guard {
  public:
   /// Construct it right after recovery. `on_fenced` is called at most once, and so is `on_open`,
   /// when the `recovery_gate` opens.
-  history_guard(replica_host_options const& options, cluster_history history, Replica& node,
-                Table& table, any_log& log, member_registry& members,
+  history_guard(node_settings const& options, cluster_history history, quorum_hasher const& quorums,
+                plain_replica& node, Table& table, any_log& log, member_registry& members,
                 std::function<void(adapters::peer_refusal const&)> on_fenced,
                 std::function<void()> on_open)
       : options_(options),
@@ -61,7 +61,7 @@ class history_guard {
         gate_(
             table.host(), table.options(), options, log, node.machine().nodes(),
             [this](adapters::peer_refusal const& why) { fence(why, ""); }, std::move(on_open)),
-        rule_(hasher_of(std::type_identity<typename Replica::core_type>{}), options.self, log),
+        rule_(quorums, options.self, log),
         missing_(missing_members()),
         probation_(log, table.host().now()) {}
 
@@ -81,15 +81,12 @@ class history_guard {
     announce_members();
     return takes_part() && (unsent_.empty() || !unsent_.contains(peer));
   }
-  bool may_campaign(auto const& core) const noexcept {
+  bool may_campaign(any_core const& core) const noexcept {
     // A sole voter needs no message to win.
     if (SYNOD_MUTANT(sole_voter_skips_the_wait, is_waiting(), false) || !gate_.is_open())
       return false;
-    if constexpr (requires { core.observe().log.last(); }) {
-      return members_.may_campaign(core.observe().in_force.at) &&
-             !barrier_.is_ahead_of(core.observe().log.last());
-    }
-    return true;
+    return members_.may_campaign(core.observe().in_force.at) &&
+           !barrier_.is_ahead_of(core.observe().log.last());
   }
   std::string unready() const {
     if (is_fenced_) return "fenced";
@@ -108,7 +105,7 @@ class history_guard {
     if (claim.receiver.incarnation == 0 && SYNOD_MUTANT(claims_omit_stored_disks, true, false))
       claim.receiver.incarnation = noted_incarnation(log_, peer).value_or(0);
     claim.rule = rule_.summary();
-    claim.platform = options_.platform;
+    claim.platform = options_.tuning.platform;
     return encode_claim(claim);
   }
   /// Why the sender of this hello is rejected; empty if it is admitted. May fence this node.
@@ -122,11 +119,11 @@ class history_guard {
     if (!rule_.matches(*claim->rule))
       return adapters::refused_for(adapters::hello_refusal::another_quorum_rule,
                                    hello.from.node.value, hello.to.value);
-    if (claim->platform.empty() || options_.platform.empty() ||
-        SYNOD_MUTANT(platforms_mix, claim->platform == options_.platform, true))
+    if (claim->platform.empty() || options_.tuning.platform.empty() ||
+        SYNOD_MUTANT(platforms_mix, claim->platform == options_.tuning.platform, true))
       return std::nullopt;
     return adapters::refused_for(adapters::hello_refusal::another_platform, claim->platform,
-                                 options_.platform);
+                                 options_.tuning.platform);
   }
   /// This node has rejected a hello. A sender with data may be the only sign of an earlier cluster.
   void rejects(adapters::peer_hello const& hello, std::span<std::byte const> extension,
@@ -210,7 +207,7 @@ class history_guard {
     }
   }
   /// Whether the replica may handle this consensus message.
-  bool accepts(node_id from, auto const& message) {
+  bool accepts(node_id from, plain_message const& message) {
     if (is_waiting()) [[unlikely]] {
       // The sender takes part, so some member has seen every confirmation.
       if (names_all_disks(history_)) missing_.clear();
@@ -235,18 +232,16 @@ class history_guard {
     if (!unsent_.empty()) {
       for (node_id const peer : std::exchange(unsent_, {})) send_claim(peer);
     }
-    if constexpr (requires { replica_.machine().cluster_id(); }) {
-      std::uint64_t const logged = replica_.machine().cluster_id();
-      if (logged != 0 && cluster_id() == 0) merge({logged, false, {}});
-      // After a forced recovery the log still has the previous ID.
-      bool const is_due = (logged == 0 || logged != cluster_id()) && now >= proposes_next_;
-      if (is_due && replica_.core().leadership().leads &&
-          replica_.machine().protocol() >= oldest_protocol_version &&
-          SYNOD_MUTANT(cluster_id_without_confirmation, do_voters_agree_on_disks(), true)) {
-        proposes_next_ = now + options_.election_timeout;
-        return machine::framed_command(machine::session_cluster_id{
-            cluster_id() != 0 ? cluster_id() : driver.random_bits(), logged});
-      }
+    std::uint64_t const logged = replica_.machine().cluster_id();
+    if (logged != 0 && cluster_id() == 0) merge({logged, false, {}});
+    // After a forced recovery the log still has the previous ID.
+    bool const is_due = (logged == 0 || logged != cluster_id()) && now >= proposes_next_;
+    if (is_due && replica_.core().leadership().leads &&
+        replica_.machine().protocol() >= oldest_protocol_version &&
+        SYNOD_MUTANT(cluster_id_without_confirmation, do_voters_agree_on_disks(), true)) {
+      proposes_next_ = now + options_.election_timeout;
+      return machine::framed_command(machine::session_cluster_id{
+          cluster_id() != 0 ? cluster_id() : driver.random_bits(), logged});
     }
     return {};
   }
@@ -432,12 +427,10 @@ class history_guard {
   /// A leader acknowledges its writes to nobody, so it adds its own mark.
   void collect_marks() {
     marks_.add_to(shared_);
-    if constexpr (requires { replica_.core().observe().on_disk.last(); }) {
-      leadership const role = replica_.core().leadership();
-      if (SYNOD_MUTANT(leaders_leave_no_mark, !role.leads, true)) return;
-      durable_position const own{role.ballot.value, replica_.core().observe().on_disk.last().value};
-      shared_.merge({options_.self, {log_.incarnation(), log_.current_life(), own}});
-    }
+    leadership const role = replica_.core().leadership();
+    if (SYNOD_MUTANT(leaders_leave_no_mark, !role.leads, true)) return;
+    durable_position const own{role.ballot.value, replica_.core().observe().on_disk.last().value};
+    shared_.merge({options_.self, {log_.incarnation(), log_.current_life(), own}});
   }
   /// Followers pass marks on too: the node that lacks a write is the one that the leader cannot
   /// reach.
@@ -471,9 +464,9 @@ class history_guard {
     on_fenced_(cause);
   }
 
-  replica_host_options const& options_;
+  node_settings const& options_;
   cluster_history history_;
-  Replica& replica_;
+  plain_replica& replica_;
   Table& table_;
   any_log& log_;
   member_registry& members_;

@@ -48,19 +48,17 @@ class join_barrier {
 
   /// Whether the replica may handle this message. An empty node hears only leaders.
   template <class Message>
-  bool accepts([[maybe_unused]] Message const& message) {
-    if constexpr (raft::is_message<Message>) {
-      has_entries_ = has_entries_ || log_.base().index != log_index{} || log_.run_at({1});
-      if (has_entries_) return !is_obsolete_candidate(message);
-      using type = raft::message_type;
-      if (message.term < joined_at_.ballot) return false;
-      if (message.type != type::append) return message.type == type::snapshot;
-      // A new leader's commit index may predate the removal of the previous holder; its first probe
-      // does not. It repeats that probe until it gets a reply.
-      if (SYNOD_MUTANT(joins_at_stale_commit, message.commit < message.position.index, false))
-        return false;
-      if (message.commit > joined_at_.index) record({message.commit, message.term});
-    }
+  bool accepts(Message const& message) {
+    has_entries_ = has_entries_ || log_.base().index != log_index{} || log_.run_at({1});
+    if (has_entries_) return !is_obsolete_candidate(message);
+    using type = raft::message_type;
+    if (message.term < joined_at_.ballot) return false;
+    if (message.type != type::append) return message.type == type::snapshot;
+    // A new leader's commit index may predate the removal of the previous holder; its first probe
+    // does not. It repeats that probe until it gets a reply.
+    if (SYNOD_MUTANT(joins_at_stale_commit, message.commit < message.position.index, false))
+      return false;
+    if (message.commit > joined_at_.index) record({message.commit, message.term});
     return true;
   }
 

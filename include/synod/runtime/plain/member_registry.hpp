@@ -116,8 +116,7 @@ class member_registry {
   }
 
   /// Whether the replica may handle this consensus message.
-  bool accepts(node_id from, [[maybe_unused]] auto const& message,
-               [[maybe_unused]] auto const& core) {
+  bool accepts(node_id from, auto const& message, auto const& core) {
     if (is_empty_ && !accepts_while_empty(from)) return false;
     member_record const* const record = table_.find(from);
     if (record == nullptr) return true;
@@ -125,15 +124,12 @@ class member_registry {
     if (SYNOD_MUTANT(earlier_holders_count,
                      link == peers_.end() || record->disk != link->second.disk, false))
       return false;
-    if constexpr (requires { raft::is_reply(message.type) && core.members().who.find(from); }) {
-      // An older configuration means an earlier holder, for which this one must not be counted.
-      auto const& group = core.members();
-      if (!raft::is_reply(message.type) || record->is_meant_by(group.at)) return true;
-      group_member const* const member = group.who.find(from);
-      return SYNOD_MUTANT(joiners_elect_obsolete_nodes,
-                          core.leadership().leads && (member == nullptr || !member->votes()), true);
-    }
-    return true;
+    // An older configuration means an earlier holder, for which this one must not be counted.
+    auto const& group = core.members();
+    if (!raft::is_reply(message.type) || record->is_meant_by(group.at)) return true;
+    group_member const* const member = group.who.find(from);
+    return SYNOD_MUTANT(joiners_elect_obsolete_nodes,
+                        core.leadership().leads && (member == nullptr || !member->votes()), true);
   }
 
   /// On a leader that has applied an entry of its term. Returns a framed entry; usually none.

@@ -23,7 +23,7 @@
 #include "synod/replica/forwarded_request.hpp"
 #include "synod/runtime/node/node_notes.hpp"
 #include "synod/runtime/node/node_probe.hpp"
-#include "synod/runtime/plain/replica_host_options.hpp"
+#include "synod/runtime/plain/node_settings.hpp"
 #include "synod/service/detail/recovery_notes.hpp"
 
 namespace synod::inline SYNOD_ABI::runtime {
@@ -32,10 +32,11 @@ namespace synod::inline SYNOD_ABI::runtime {
 class peer_access {
  public:
   /// The references outlive this object.
-  peer_access(replica_host_options const& options, any_log& log)
+  peer_access(node_settings const& options, any_log& log)
       : options_(options), log_(log), listed_(options.nodes) {
     std::uint64_t const stored = synod::detail::access_changes(log);
-    bool const has_rules = options.access != nullptr && options.access->has_rules;
+    bool const has_rules =
+        options.tuning.synod_access != nullptr && options.tuning.synod_access->has_rules;
     adopt(has_rules ? stored | 1 : stored);
   }
 
@@ -88,7 +89,8 @@ class peer_access {
   static constexpr std::size_t max_addresses = 16 * adapters::max_service_nodes;
 
   bool is_closed() const noexcept {
-    bool const has_rules = options_.access != nullptr && options_.access->has_rules;
+    bool const has_rules =
+        options_.tuning.synod_access != nullptr && options_.tuning.synod_access->has_rules;
     return SYNOD_MUTANT(anyone_joins, options_.tls || has_rules || changes_ % 2 != 0, false);
   }
   /// After a restart, `members` is the list of the options until the log has been replayed.
@@ -121,13 +123,13 @@ class peer_access {
     changes_ = changes;
     if (changes != synod::detail::access_changes(log_))
       (void)write_note(log_, synod::detail::access_note, std::to_string(changes));
-    if (options_.access == nullptr) return;
-    options_.access->is_required = changes % 2 != 0;
-    if (options_.access->blocks_clients() && options_.access->on_blocked)
-      options_.access->on_blocked();
+    if (options_.tuning.synod_access == nullptr) return;
+    options_.tuning.synod_access->is_required = changes % 2 != 0;
+    if (options_.tuning.synod_access->blocks_clients() && options_.tuning.synod_access->on_blocked)
+      options_.tuning.synod_access->on_blocked();
   }
 
-  replica_host_options const& options_;
+  node_settings const& options_;
   any_log& log_;
   node_list listed_;  // in the options or the log, since the start
   node_list from_peers_;

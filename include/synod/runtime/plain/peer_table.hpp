@@ -24,7 +24,7 @@
 
 namespace synod::inline SYNOD_ABI::runtime {
 
-/// `Handler` is a `peer_handler`. It may add to the handshake: see `cluster_member`.
+/// `Handler` is a `peer_handler`. It may add to the handshake: see `plain_peers`.
 template <class Message, class Handler>
 class peer_table final : private link_protocol {
  public:

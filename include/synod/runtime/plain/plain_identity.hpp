@@ -6,12 +6,12 @@
 
 #include <algorithm>
 #include <cstdint>
-#include <type_traits>
 
 #include "synod/base/abi.hpp"
 #include "synod/base/protocol_version.hpp"
 #include "synod/runtime/node/cluster_history.hpp"
 #include "synod/runtime/node/cluster_identity.hpp"
+#include "synod/runtime/plain/plain_group.hpp"
 #include "synod/service/era_options.hpp"
 
 namespace synod::inline SYNOD_ABI::runtime {
@@ -31,17 +31,15 @@ inline cluster_identity identity_in(any_log const& log, bool has_leader, std::ui
   return own;
 }
 
-/// `member` is a `cluster_member`.
-cluster_identity identity_of(auto const& member) {
-  using history = typename std::remove_cvref_t<decltype(member->machine())>::history_access;
-  return identity_in(member.log(), member.has_leader(), history::of(member->machine()).era_floor,
-                     member.protocol());
+inline cluster_identity identity_of(plain_group const& group) {
+  return identity_in(group.log(), group.has_leader(),
+                     plain_state::history_access::of(group.state()).era_floor, group.protocol());
 }
+
 /// Cheap, and changes whenever the clients should get the identity again.
-std::uint64_t identity_version(auto const& member) noexcept {
-  using history = typename std::remove_cvref_t<decltype(member->machine())>::history_access;
-  return member->machine().cluster_id() + history::of(member->machine()).era_floor +
-         2 * member.protocol() + (member.has_leader() ? 1U : 0U);
+inline std::uint64_t identity_version(plain_group const& group) noexcept {
+  return group.state().cluster_id() + plain_state::history_access::of(group.state()).era_floor +
+         std::uint64_t{2} * group.protocol() + (group.has_leader() ? 1U : 0U);
 }
 
 }  // namespace synod::inline SYNOD_ABI::runtime

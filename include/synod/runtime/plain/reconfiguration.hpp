@@ -24,6 +24,7 @@
 #include "synod/runtime/node/node_notes.hpp"
 #include "synod/runtime/node/node_reports.hpp"
 #include "synod/runtime/plain/member_table.hpp"
+#include "synod/runtime/plain/plain_group.hpp"
 #include "synod/runtime/plain/required_versions.hpp"
 #include "synod/service/detail/recovery_notes.hpp"
 #include "synod/text.hpp"
@@ -31,20 +32,14 @@
 
 namespace synod::inline SYNOD_ABI::runtime {
 
-struct reconfiguration_options {
-  node_id self;
-  node_list nodes;   ///< as this node was told them, with itself
-  node_id replaces;  ///< of a newcomer: who is to leave for it; 0: nobody
-  duration election_timeout;
-};
-
-/// Of a replica of `sessions` whose core is `reconfigurable`. All that it is given outlives it.
-template <class Replica, class Transport>
+/// For a core that can change its members. All that it is given outlives it.
+template <class Transport>
 class reconfiguration {
  public:
-  reconfiguration(reconfiguration_options chosen, Replica& node, Transport& net, any_log& log,
-                  node_reports const& reports)
-      : options_(std::move(chosen)),
+  reconfiguration(node_settings const& settings, std::size_t max_members, plain_replica& node,
+                  Transport& net, any_log& log, node_reports const& reports)
+      : options_(settings),
+        max_members_(max_members),
         replica_(node),
         transport_(net),
         log_(log),
@@ -62,9 +57,7 @@ class reconfiguration {
     return wanted_;
   }
 
-  /// At the end of every turn of the loop.
-  void serve(instant now) { serve(now, nullptr); }
-  /// `table`: null unless the log assigns IDs to disks.
+  /// At the end of every turn of the loop. `table`: null unless the log assigns IDs to disks.
   void serve(instant now, runtime::member_table const* table) {
     table_ = table;
     read_wanted();
@@ -108,7 +101,7 @@ class reconfiguration {
   auto const& members() const noexcept { return replica_.core().members(); }
   std::size_t capacity() const noexcept {
     if (table_ == nullptr) return max_group_size;
-    return std::min(member_capacity_of<typename Replica::core_type>, log_.max_members());
+    return std::min(max_members_, log_.max_members());
   }
   bool has_room_for(next_change const& next) const noexcept {
     std::size_t size = members().who.members.size();
@@ -130,16 +123,14 @@ class reconfiguration {
     forwarded_request what;
     what.type = type;
     what.number = number;
-    transport_.sender().send(to, what, std::as_bytes(std::span{text}));
+    transport_.send(to, what, std::as_bytes(std::span{text}));
   }
 
   // --- following the list ---
 
   /// Whether this leader has applied an entry of its own term.
   bool has_begun_term() const noexcept {
-    if constexpr (requires { replica_.core().observe().term_start; })
-      return replica_.applied() >= replica_.core().observe().term_start;
-    return true;
+    return replica_.applied() >= replica_.core().observe().term_start;
   }
   /// Until then, a new leader's list may be older than its configuration.
   bool has_applied_inherited() const noexcept {
@@ -167,10 +158,9 @@ class reconfiguration {
     if (std::string const list = adapters::text_of_peers(nodes());
         log_.note(synod::detail::nodes_note) != list)
       log_.put_note(synod::detail::nodes_note, list);
-    if (find_node(wanted_, options_.replaces) && find_node(wanted_, options_.self)) {
+    if (find_node(wanted_, {options_.replaces}) && find_node(wanted_, options_.self)) {
       reports_.warn("this node was added without replacing node " +
-                    std::to_string(options_.replaces.value) +
-                    ", which is still a member; remove it");
+                    std::to_string(options_.replaces) + ", which is still a member; remove it");
     }
     for (adapters::peer_location const& given : options_.nodes) {
       adapters::peer_location const* const listed = find_node(wanted_, given.node);
@@ -273,12 +263,11 @@ class reconfiguration {
   /// An open link may lead to the ID's previous holder, so only a new handshake shows the disk.
   void admit(node_id node) {
     if (table_ != nullptr && table_->find(node) != nullptr) return;
-    constexpr bool can_reconnect = requires { transport_.reconnect(node); };
     bool const has_same_disk =
-        transport_.is_connected(node) && SYNOD_MUTANT(stale_links_keep_disks, !can_reconnect, true);
+        transport_.is_connected(node) && SYNOD_MUTANT(stale_links_keep_disks, false, true);
     if (!note_arrival(log_, node, has_same_disk)) return;
     transport_.forget_life(node);
-    if constexpr (can_reconnect) transport_.reconnect(node);
+    transport_.reconnect(node);
   }
 
   // --- joining ---
@@ -286,7 +275,7 @@ class reconfiguration {
   /// Only a node that started with an empty log asks to join, and only until it is in the list: who
   /// was removed stays out. A voter learns of its removal when it campaigns; a learner has to ask.
   void ask_others(instant now) {
-    asks_next_ = now + duration{options_.election_timeout.ns / 2};
+    asks_next_ = now + duration{duration{options_.election_timeout}.ns / 2};
     if (leader()) return;
     group_member const* const member = members().who.find(options_.self);
     for (adapters::peer_location const& each : nodes()) {
@@ -300,10 +289,10 @@ class reconfiguration {
   void ask_to_join(node_id whom, bool versions_first) {
     forwarded_request what;
     what.type = forwarded_type::join;
-    what.number = options_.replaces.value;
+    what.number = options_.replaces;
     what.entries = SYNOD_MUTANT(old_programs_join, versions_first, false) ? 1 : 0;
     std::string const entry = asks_to_join_ ? adapters::text_of_peers({own()}) : "";
-    transport_.sender().send(whom, what, std::as_bytes(std::span{entry}));
+    transport_.send(whom, what, std::as_bytes(std::span{entry}));
   }
   void send_required_versions(node_id to) {
     if (has_versions()) {
@@ -346,12 +335,10 @@ class reconfiguration {
     if (replica_.core().leadership().leads) return replica_.propose(payload{framed, 1}, now);
     forwarded_request proposal;  // of no number: nobody waits for the answer
     proposal.entries = 1;
-    transport_.sender().send(*leader(), proposal, framed);
+    transport_.send(*leader(), proposal, framed);
   }
   bool authenticates() const {
-    bool has_tls = false;
-    if constexpr (requires { transport_.options(); })
-      has_tls = transport_.options().encryption != nullptr;
+    bool const has_tls = transport_.options().encryption != nullptr;
     return SYNOD_MUTANT(anyone_joins, has_tls || synod::detail::access_changes(log_) % 2 != 0,
                         false);
   }
@@ -407,7 +394,7 @@ class reconfiguration {
     if (std::exchange(preferred_, best) != best) preferred_since_ = now;
     if (best == node_id{}) return;
     unsigned const failures = best == transferred_to_ ? transfers_ : 0;
-    std::uint64_t const timeout = options_.election_timeout.ns;
+    std::uint64_t const timeout = duration{options_.election_timeout}.ns;
     if (now - preferred_since_ < synod::detail::backoff{{3 * timeout}, {96 * timeout}}.at(failures))
       return;
     preferred_since_ = now;
@@ -418,8 +405,9 @@ class reconfiguration {
     replica_.transfer_leadership(best, now);
   }
 
-  reconfiguration_options options_;
-  Replica& replica_;
+  node_settings const& options_;
+  std::size_t max_members_;  // of the core
+  plain_replica& replica_;
   Transport& transport_;
   any_log& log_;
   node_reports const& reports_;

@@ -22,7 +22,7 @@
 #include "synod/runtime/node/admission.hpp"
 #include "synod/runtime/node/node_notes.hpp"
 #include "synod/runtime/node/node_probe.hpp"
-#include "synod/runtime/plain/replica_host_options.hpp"
+#include "synod/runtime/plain/node_settings.hpp"
 #include "synod/service/detail/recovery_notes.hpp"
 
 namespace synod::inline SYNOD_ABI::runtime {
@@ -34,7 +34,7 @@ inline bool is_later_recovery(any_log const& log, std::string_view founders) {
 
 /// Whether the node that gave this response should be in the log's group, but serves a restored or
 /// recovered cluster that replaces it.
-inline bool shows_recovery(any_log const& log, replica_host_options const& options, node_id from,
+inline bool shows_recovery(any_log const& log, node_settings const& options, node_id from,
                            adapters::peer_refusal const& response) {
   if (response.why != adapters::hello_refusal::other_members) return false;
   // The node that this one has waited for has joined a rival.
@@ -49,8 +49,7 @@ class recovery_gate {
   /// The references outlive the gate. `in_snapshot` is the list of nodes in the loaded state.
   /// `on_conflict` is called if the node must stop, and `on_open` when a closed gate opens.
   recovery_gate(alarm_queue& host, adapters::peer_options const& links,
-                replica_host_options const& options, any_log& log,
-                std::span<std::byte const> in_snapshot,
+                node_settings const& options, any_log& log, std::span<std::byte const> in_snapshot,
                 std::function<void(adapters::peer_refusal const&)> on_conflict,
                 std::function<void()> on_open)
       : log_(log),
@@ -111,7 +110,7 @@ class recovery_gate {
       each = each->at == at ? nodes.erase(each) : each + 1;
   }
 
-  void find_targets(replica_host_options const& options, adapters::peer_address const& own,
+  void find_targets(node_settings const& options, adapters::peer_address const& own,
                     std::span<std::byte const> in_snapshot) {
     std::string former = log_.note(synod::detail::former_nodes_note).value_or("");
     std::string_view const saved{reinterpret_cast<char const*>(in_snapshot.data()),

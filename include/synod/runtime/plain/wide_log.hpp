@@ -56,15 +56,23 @@ struct wide_options : Config {
   using messages = raft::basic_own_messages<member_capacity>;
 };
 
-/// A user's message or quorum policy may rely on the default capacity, so such a core keeps it.
-template <class Config>
-concept can_widen = std::same_as<typename Config::messages, raft::own_messages> &&
-                    std::same_as<typename Config::quorum, majority>;
-
+/// The core that a service runs for a user's `Core`.
 template <class Core>
-struct widened : std::type_identity<Core> {};
-template <can_widen Config>
-struct widened<raft::core<Config>> : std::type_identity<raft::core<wide_options<Config>>> {};
+struct widened {
+  static_assert(sizeof(Core) == 0, "service: the core must be a Raft, Paxos or Zab core");
+};
+template <class Config>
+struct widened<raft::core<Config>> {
+  static_assert(raft::is_message<typename Config::messages::message>,
+                "service: nodes exchange synod's own messages; remove option::message");
+
+  using config = Config;
+  using type = raft::core<wide_options<Config>>;
+  /// A user's quorum policy may rely on the capacity that its options name.
+  static constexpr std::size_t max_members = std::same_as<typename Config::quorum, majority>
+                                                 ? largest_group_size
+                                                 : member_capacity_of<Config>;
+};
 
 }  // namespace synod::inline SYNOD_ABI::runtime
 

@@ -8,6 +8,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <deque>
+#include <functional>
 #include <list>
 #include <map>
 #include <memory>
@@ -200,6 +201,8 @@ class network {
             return tapped_frame{*other_->owner_.run_, *owner_.run_, stamp, kind, body};
           };
           if (owner_.tap_ != nullptr) owner_.tap_->before_frame(tapped());
+          if (owner_.watch) owner_.watch(*this, true, kind, body);
+          if (other_->owner_.watch) other_->owner_.watch(*other_, false, kind, body);
           auto const bad = owner_.events_.on_frame(*this, kind, body);
           if (!bad && owner_.tap_ != nullptr)
             owner_.tap_->after_frame(tapped(), stage == runtime::link_stage::open);
@@ -250,6 +253,11 @@ class network {
         : net_(net), options_(options), events_(events), host_(host) {
       options_.fragment_bytes = net.fragment_bytes;
     }
+
+    /// Sees each frame of its own links, incoming or not, as that arrives.
+    std::function<void(runtime::peer_link const&, bool is_incoming, runtime::frame_kind,
+                       std::span<std::byte const>)>
+        watch;
 
     /// Its links wait for this host's CPU. The driver outlives the run.
     endpoint& runs_on(simulated_driver& driver) noexcept {

@@ -23,10 +23,31 @@
 #include "synod/sim/detail/node_disk.hpp"
 #include "synod/sim/detail/node_network.hpp"
 #include "synod/sim/detail/node_world.hpp"
+#include "synod/sim/detail/plain_process.hpp"
 #include "synod/sim/detail/service_oracle.hpp"
-#include "synod/sim/detail/service_process.hpp"
 
 namespace synod::inline SYNOD_ABI::detail::node_sim {
+
+/// A computer, which outlives the processes on it.
+class service_computer final : public simulated_driver {
+ public:
+  service_computer(world& sim, network& net, std::size_t id)
+      : simulated_driver(sim, sim.up_to(hours(1))), net_(net), id_(id) {
+    background.longest_job = milliseconds(200);
+  }
+
+  network::endpoint* endpoint = nullptr;  ///< of the latest process
+
+ private:
+  std::shared_ptr<runtime::peer_network> make_network(adapters::peer_options const& options,
+                                                      runtime::link_events& events) override {
+    endpoint = &net_.attach(id_, options, events).runs_on(*this);
+    return {std::shared_ptr<void>{}, endpoint};
+  }
+
+  network& net_;
+  std::size_t id_;
+};
 
 class service_cluster {
  public:
@@ -70,7 +91,7 @@ class service_cluster {
     std::shared_ptr<watched_disk> log;
     std::string synced_checkpoint;
     record_list synced_records;
-    std::unique_ptr<service_process> process;
+    std::unique_ptr<plain_process> process;
   };
 
   void add_node(std::size_t id, bool has_leases) {
@@ -83,6 +104,9 @@ class service_cluster {
     one.options.election_timeout = milliseconds(300);
     one.options.snapshot_entries = 5 + sim_.below(40);
     one.options.open_log = [&one](log_opening const&, std::string&) { return any_log{one.log}; };
+    one.options.events = [this, id](std::string_view line) {
+      if (sim_.is_traced()) sim_.trace("node " + std::to_string(id) + ": " + std::string{line});
+    };
     if (has_leases && !sim_.one_in(4))
       one.options.read_lease = milliseconds(200 + sim_.below(1800));
     constexpr std::uint64_t drift = sim_clock::true_rate / 20;
@@ -100,8 +124,8 @@ class service_cluster {
     if (initial.disk() != nullptr)
       runtime::disk_host::of(initial).on_sync = [&one] { note_sync(one); };
     try {
-      one.process = std::make_unique<service_process>(sim_, one.computer, one.options, tuning,
-                                                      std::move(initial));
+      one.process =
+          std::make_unique<plain_process>(one.computer, one.options, tuning, std::move(initial));
     } catch (service_error const& failure) {
       sim_.fail("node " + std::to_string(one.options.id) + " does not start: " + failure.what());
     }
@@ -109,8 +133,7 @@ class service_cluster {
 
   /// Returns the database, with an empty transaction; null if it is loading or in memory.
   static disk_machine* committed_database(node& one) {
-    auto& member = one.process->group.member();
-    runtime::any_machine const& state = member->machine().inner();
+    runtime::any_machine const& state = one.process->node().state().inner();
     if (state.disk() == nullptr || runtime::disk_host::of(state).database.is_loading)
       return nullptr;
     runtime::disk_host::of(state).executor->commit();
@@ -118,8 +141,8 @@ class service_cluster {
   }
 
   static bool executes_entries(node const& one) {
-    auto const& disk = one.process->group.member().group().disk;
-    return disk && disk->has_entries();
+    auto const* const disk = one.process->node().state().inner().disk();
+    return disk != nullptr && disk->has_entries();
   }
 
   static void note_sync(node& one) {
@@ -132,7 +155,7 @@ class service_cluster {
   /// The log loses writes in either case: its own thread may not have issued them.
   void crash(node& one, bool loses_power) {
     if (!one.process) return;
-    replica_counters const counters = one.process->group.member()->counters();
+    replica_counters const counters = one.process->node().current_metrics().counters;
     if (counters.snapshots_installed != 0) sim_.count("snapshots installed");
     if (counters.leased_rounds != 0) sim_.count("lease reads");
     one.computer.endpoint->kill(!loses_power);
@@ -154,7 +177,7 @@ class service_cluster {
     node& any = nodes_[sim_.below(size)];
     if (sim_.one_in(2)) return any;
     for (node& one : nodes_) {
-      if (one.process && one.process->group.member()->core().leads()) return one;
+      if (one.process && one.process->node().core().leads()) return one;
     }
     return any;
   }
@@ -167,7 +190,9 @@ class service_cluster {
 
   /// Up to a moment at which the node has just applied some.
   void await_entries(node& one) {
-    auto const applied = [&] { return one.process->group.member()->applied(); };  // it may restart
+    auto const applied = [&] {
+      return one.process->node().current_metrics().applied;
+    };  // it may restart
     log_index const goal{applied().value + sim_.below(10)};
     for (int i = 0; i < 400 && one.process && applied() < goal; ++i) sim_.run_for(milliseconds(1));
   }
@@ -211,8 +236,8 @@ class service_cluster {
       one.computer.background.database_stalls_until = sim_.now() + span;
       sim_.count("database stalls");
     } else {
-      one.process->group.member().hand_over();
-      one.process->turn();
+      one.process->node().hand_over({});
+      one.process->node().turn();
     }
   }
 
@@ -233,8 +258,8 @@ class service_cluster {
                            .id = oracle_.begin(drawn)};
     // With this index, a stale query has the same choice of responses as any other.
     if (drawn.is_question && sim_.one_in(4)) added.min_index = oracle_.applied();
-    at.process->calls.add(added, drawn.bytes);
-    at.process->turn();
+    at.process->node().own_calls().add(added, drawn.bytes);
+    at.process->node().turn();
   }
 
   void heal() {
@@ -244,8 +269,8 @@ class service_cluster {
     log_index const goal = oracle_.applied();
     auto const has_converged = [&] {
       return std::ranges::all_of(nodes_, [&](node const& one) {
-        return one.process && one.process->group.unready().empty() && !executes_entries(one) &&
-               one.process->group.member()->applied() == std::max(goal, oracle_.applied());
+        return one.process && one.process->node().unready().empty() && !executes_entries(one) &&
+               one.process->node().current_metrics().applied == std::max(goal, oracle_.applied());
       });
     };
     instant const limit = sim_.now() + seconds(60);
@@ -259,7 +284,7 @@ class service_cluster {
       return runtime::hash_state(state).digest.value_or(runtime::state_digest{}).saved;
     };
     for (node& one : nodes_) {
-      runtime::any_machine state = one.process->group.state().inner();
+      runtime::any_machine state = one.process->node().state().inner();
       if (committed_database(one) != nullptr) runtime::disk_holder::of(state).replay = nullptr;
       if (digest(state) != digest(oracle_.model()))
         sim_.fail("node " + std::to_string(one.options.id) + " has another state than the model");

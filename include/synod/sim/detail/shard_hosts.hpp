@@ -98,11 +98,11 @@ class shard_hosts {
     shard_process& process = processes_.emplace_back(world_, net_, id, clock_offset);
     one.process = &process;
     if (setup_.on_start) setup_.on_start(process, one.options);
-    process.node =
-        make_shard_node({process.alarms(), process, *one.disk, setup_.machine, setup_.make_state,
-                         [&one](service_error const& why) { one.failure = why; },
-                         setup_.make_workers ? setup_.make_workers(process) : shard_workers{}},
-                        one.options);
+    process.node = make_shard_node(
+        {process.alarms(), process, [&one](service_error const& why) { one.failure = why; }},
+        {*one.disk, setup_.machine, setup_.make_state,
+         setup_.make_workers ? setup_.make_workers(process) : shard_workers{}},
+        one.options);
     try {
       process.node->start();
       one.failure.reset();

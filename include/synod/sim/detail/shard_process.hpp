@@ -6,6 +6,7 @@
 
 #include <cstddef>
 #include <memory>
+#include <string>
 #include <utility>
 #include <vector>
 
@@ -14,6 +15,7 @@
 #include "synod/runtime/shard/calls/shard_client.hpp"
 #include "synod/runtime/shard/node/shard_node.hpp"
 #include "synod/service/detail/scheduler.hpp"
+#include "synod/sim/detail/alarm_scheduler.hpp"
 #include "synod/sim/detail/node_network.hpp"
 #include "synod/sim/detail/simulated_driver.hpp"
 
@@ -53,12 +55,17 @@ class blocking_world : public detail::node_sim::world {
 };
 
 /// Holds either a `node` or a `client`.
-class shard_process final : public detail::node_sim::simulated_driver, public detail::scheduler {
+class shard_process final : public detail::node_sim::simulated_driver,
+                            public detail::node_sim::alarm_scheduler {
  public:
   shard_process(blocking_world& in, detail::node_sim::network& net, std::size_t host,
                 duration clock_offset = {})
-      : detail::node_sim::simulated_driver(in, clock_offset), world_(in), net_(net), host_(host) {}
-  ~shard_process() { kill(false); }
+      : detail::node_sim::simulated_driver(in, clock_offset),
+        alarm_scheduler(node_),
+        world_(in),
+        net_(net),
+        host_(host) {}
+  ~shard_process() override { kill(false); }
 
   /// For a machine that is to fail on some hosts: a node reads its clock before it applies entries.
   static inline thread_local std::size_t running_host = 0;
@@ -100,16 +107,9 @@ class shard_process final : public detail::node_sim::simulated_driver, public de
                                    : &net_.attach(host_, options, events));
     return {std::shared_ptr<void>{}, &endpoints_.back()->runs_on(*this)};
   }
-  void on_earlier_timer() override { alarm_.set(now()); }
-  void on_alarm() {
-    if (!is_alive_) return;
-    try {
-      run_timers(now());
-    } catch (...) {
-      on_earlier_timer();
-      throw;
-    }
-    if (auto const next = next_timer()) alarm_.set(*next);
+  void after_alarms() override {
+    char const* const broken = node ? node->broken_invariant() : nullptr;
+    if (broken != nullptr) sim_.fail("node " + std::to_string(host_) + ": " + broken);
   }
 
   blocking_world& world_;
@@ -118,8 +118,6 @@ class shard_process final : public detail::node_sim::simulated_driver, public de
   detail::node_sim::member_run* run_ = nullptr;
   detail::node_sim::wire_tap* tap_ = nullptr;
   std::vector<detail::node_sim::network::endpoint*> endpoints_;
-  runtime::alarm_queue::alarm alarm_{node_, [this] { on_alarm(); }};
-  bool is_alive_ = true;
 
  public:
   std::unique_ptr<shard_node> node;

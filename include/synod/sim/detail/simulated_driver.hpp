@@ -59,6 +59,8 @@ class simulated_driver : public runtime::node_driver {
       : sim_(sim), clock_(sim.now(), sim.now() + clock_offset, sim_clock::true_rate) {}
   ~simulated_driver() = default;
 
+  virtual void after_alarms() {}
+
   world& sim_;
   runtime::alarm_queue node_{*this};
 
@@ -90,6 +92,7 @@ class simulated_driver : public runtime::node_driver {
 #else
       node_.poll();
 #endif
+      after_alarms();
     });
   }
 

@@ -1,7 +1,6 @@
 # SPDX-License-Identifier: BSL-1.0
-"""Other quorums than a majority, and another protocol, on the server of quorum_node.cpp."""
+"""Other quorums than a majority, on the server of quorum_node.cpp."""
 
-import subprocess
 import time
 
 from harness.case import case, strike
@@ -82,28 +81,3 @@ def quorum_forgotten(context):
         wait_until(lambda: "have different quorum rules" in wrong.log_text(), 20, "the node names the cause")
         cluster.wait_ready(among=others)
         expect(wrong.status()["leader"] == 0, "the node follows a leader with another rule")
-
-
-@case(seconds=90)
-def fixed_leader(context):
-    """the protocol of tests/toolkit/primary in the server: a follower is killed, then the leader, then all"""
-    with cluster_of(context, "primary", (1, 2, 3)) as cluster:
-        leader = cluster.start()
-        expect(leader is cluster.nodes[0], "another node than the first one leads")
-        with context.load(cluster, pause=0.01) as load:
-            for victims in ([cluster.nodes[2]], [leader], cluster.nodes):
-                load.wait_progress(100, 30, "with all nodes")
-                strike(load, lambda: [node.kill() for node in victims])
-                if leader not in victims:
-                    load.wait_progress(100, 30, "without a follower")
-                for node in victims:
-                    node.start()
-            load.wait_progress(100, 30, "after all were started again")
-        context.judge_all(cluster)
-
-        leader.terminate()
-        tool, log = context.server.with_name("synod-log"), leader.data / "log"
-        shown = subprocess.run([tool, "show", log], capture_output=True, text=True, check=False)
-        expect("hard state of another protocol" in shown.stdout, f"synod-log shows {shown}")
-        alone = subprocess.run([tool, "alone", log, "127.0.0.1:1"], capture_output=True, text=True, check=False)
-        expect("the log uses a different consensus protocol" in alone.stderr, f"synod-log alone: {alone}")

@@ -19,6 +19,7 @@
 #include "tests/runtime/sim/node/identity_oracle.hpp"
 #include "tests/runtime/sim/node/process.hpp"
 #include "tests/runtime/sim/node/progress_oracle.hpp"
+#include "tests/runtime/sim/node/session_watch.hpp"
 
 namespace synod::inline SYNOD_ABI::detail::node_sim {
 
@@ -141,6 +142,11 @@ class simulated_group : public group_facts {
       identity_.failed_to_start(disk, may_start, failure.what());
       return disk.store->crash(false);
     }
+    run.client_port->watch = session_watch{[this, &run](log_index session) {
+      if (!run.service) return;  // a recovery may have followed
+      sim.count("seen: a client opens a session");
+      calls_->session_opened(session);
+    }};
     identity_.started(run, may_start);
     if (switches_to_never) slot.options.bootstrap = bootstrap_policy::never;
   }
@@ -238,7 +244,6 @@ class simulated_group : public group_facts {
       return disk.store->opened();
     };
     setup.clients = client_address_of(disk.node);
-    setup.on_session = [this](log_index session) { calls_->session_opened(session); };
     setup.on_failure = [this, &run](std::string const& why, failure_kind cause) {
       trace(run.disk->node, "stopped: " + why);
       run.has_failed = true;

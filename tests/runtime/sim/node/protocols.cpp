@@ -8,7 +8,7 @@
 #include "synod/paxos/core.hpp"
 #include "synod/quorum/by_node.hpp"
 #include "synod/zab/core.hpp"
-#include "tests/runtime/sim/node/service_host.hpp"
+#include "tests/runtime/sim/node/simulated_service.hpp"
 
 namespace synod::test {
 namespace {
@@ -25,22 +25,22 @@ using zab_core = zab::core<zab_on_any_log>;
 constexpr int votes(node_id node) { return node.value == 1 ? 20 : 1; }
 struct ruled_by_node_1 : raft::with<option::storage<any_log>, option::quorum<by_votes<votes>>> {};
 
-template <class Core>
-std::unique_ptr<running_service> start_chain(simulated_driver& host, service_setup const& setup) {
-  return std::make_unique<simulated_service<runtime::any_machine, Core>>(
-      host, setup, detail::erase_type<chain_machine>({setup.arguments, *setup.on_apply}),
-      [](runtime::any_machine const& machine) { return machine.value<chain_machine>().state(); });
-}
 std::unique_ptr<running_service> start_on_bytes(simulated_driver& host,
                                                 service_setup const& setup) {
-  return setup.has_other_rule ? start_chain<raft::core<ruled_by_node_1>>(host, setup)
-                              : start_chain<raft_core>(host, setup);
+  plain_process::program program{
+      detail::erase_type<chain_machine>(chain_machine{setup.arguments, *setup.on_apply})};
+  if (setup.has_other_rule) program.core = runtime::kind_of<raft::core<ruled_by_node_1>>();
+  return std::make_unique<simulated_service>(
+      host, setup, std::move(program),
+      [](runtime::any_machine const& machine) { return machine.value<chain_machine>().state(); });
 }
 template <class Core, typed_setup (*Make)(service_setup const&)>
 std::unique_ptr<running_service> start(simulated_driver& host, service_setup const& setup) {
   typed_setup made = Make(setup);
-  return std::make_unique<simulated_service<runtime::any_machine, Core>>(
-      host, setup, std::move(made.machine), made.state_of, made.calls);
+  return std::make_unique<simulated_service>(
+      host, setup,
+      plain_process::program{std::move(made.machine), made.calls, runtime::kind_of<Core>()},
+      made.state_of);
 }
 
 template <class Core>

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSL-1.0
-// What the simulation sees of a running `replica_group`, whatever its protocol.
+// What the simulation sees of a running node.
 #pragma once
 
 #include <cstddef>
@@ -74,8 +74,7 @@ struct service_setup {
   chain_machine::observer const* on_apply = nullptr;
   chain_database* database = nullptr;
   std::function<void(std::string const&, failure_kind)> on_failure = {};
-  std::string clients = {};                        ///< the address of its client port
-  std::function<void(log_index)> on_session = {};  ///< that a remote client has opened
+  std::string clients = {};  ///< the address of its client port
   bool has_older_machine = false;
   bool has_other_rule = false;  ///< only for the machine on bytes
 };

@@ -18,12 +18,12 @@
 #include <utility>
 #include <vector>
 
-#include "synod/adapters/asio/client_host.hpp"
-#include "synod/adapters/asio/running_host.hpp"
 #include "synod/adapters/detail/backup_file.hpp"
 #include "synod/adapters/random_bits.hpp"
 #include "synod/base/abi.hpp"
 #include "synod/runtime/asio/admin_backend.hpp"
+#include "synod/runtime/asio/client_host.hpp"
+#include "synod/runtime/asio/running_host.hpp"
 #include "synod/runtime/node/admin_calls.hpp"
 #include "synod/runtime/node/degradation.hpp"
 #include "synod/runtime/node/node_edit.hpp"
@@ -34,19 +34,17 @@
 namespace synod::inline SYNOD_ABI::adapters::detail {
 
 class plain_admin final : public runtime::admin_backend,
-                          private running_host,
+                          private runtime::running_host<call_host>,
                           public replicated<byte_machine> {
  public:
   /// `is_sharded` is signalled if a server is of the other kind, and ends all calls.
   plain_admin(client_options const& options, cancellation const& is_sharded)
       : running_host([&](boost::asio::io_context& loop) {
-          auto made = std::make_shared<client_host>(loop, synod::detail::call_table<byte_machine>(),
-                                                    runtime::client_calls{}, options,
-                                                    [is_sharded] { is_sharded.cancel(); });
-          made->start();
-          return made;
+          return runtime::start_client(loop, options,
+                                       {.types = synod::detail::call_table<byte_machine>(),
+                                        .on_sharded = [is_sharded] { is_sharded.cancel(); }});
         }),
-        replicated(host()),
+        replicated(handle()),
         timeout_(options.call_timeout),
         has_other_servers_(options.servers.find(',') != std::string::npos),
         is_sharded_(is_sharded) {}

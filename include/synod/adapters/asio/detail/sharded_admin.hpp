@@ -15,10 +15,10 @@
 #include <utility>
 #include <vector>
 
-#include "synod/adapters/asio/running_host.hpp"
 #include "synod/adapters/files/sharded_backup.hpp"
 #include "synod/base/abi.hpp"
 #include "synod/runtime/asio/admin_backend.hpp"
+#include "synod/runtime/asio/running_host.hpp"
 #include "synod/runtime/node/admin_calls.hpp"
 #include "synod/runtime/node/degradation.hpp"
 #include "synod/sharded_client.hpp"
@@ -26,13 +26,13 @@
 namespace synod::inline SYNOD_ABI::adapters::detail {
 
 class sharded_admin final : public runtime::admin_backend,
-                            private runtime::host_runner,
+                            private runtime::running_host<runtime::sharding::shard_calls>,
                             private shard_admin {
  public:
   explicit sharded_admin(client_options const& options)
-      : runtime::host_runner([&](boost::asio::io_context& loop) {
+      : running_host([&](boost::asio::io_context& loop) {
           // A client without calls agrees with every state machine.
-          return runtime::start_sharded_client<runtime::sharded_client_host>(
+          return runtime::start_sharded_client(
               loop, options, runtime::sharding::machine_program{.versions = {machine_version{}}});
         }),
         shard_admin(router()),
@@ -135,9 +135,7 @@ class sharded_admin final : public runtime::admin_backend,
     runtime::sharding::machine_versions versions;
   };
 
-  runtime::sharding::shard_calls& router() const {
-    return static_cast<runtime::sharded_host&>(host()).router();
-  }
+  runtime::sharding::shard_calls& router() const { return handle(); }
   reply<void> record(runtime::sharding::metadata::command const& request) const {
     return runtime::sharding::wait_for_step<void>(runner_, {}, [&](auto const& then) {
       runtime::sharding::metadata::admin_request{router(), {}}.change(request, then);

@@ -29,11 +29,13 @@ namespace synod::inline SYNOD_ABI::runtime::sharding {
 
 class running_node final : public shard_node, network_host, host_port {
  public:
-  running_node(node_environment environment, sharded_options options)
+  running_node(node_environment environment, shard_setup setup, sharded_options options)
       : env_(std::move(environment)),
+        setup_(std::move(setup)),
         options_(runtime::fitted_to_memory(std::move(options))),
-        network_(env_.node, env_.clock, env_.storage, options_, env_.machine, *this, env_.tls),
-        host_(env_.node, env_.storage, options_, *this, env_.background),
+        network_(env_.alarms, env_.clock, setup_.storage, options_, setup_.machine, *this,
+                 env_.tls),
+        host_(env_.alarms, setup_.storage, options_, *this, setup_.background),
         resolver_(host_, network_.calls(), options_.abandon_after,
                   [this](transaction id, open_transaction const& part) {
                     return verdict_on(network_.recovery(), id, part);
@@ -61,8 +63,23 @@ class running_node final : public shard_node, network_host, host_port {
   shard_calls& calls() override { return network_.calls(); }
   hosted_groups& groups() override { return host_; }
   maybe_error const& failure() const override { return failure_; }
-  std::string metrics() const override {
+  sharded_metrics metrics() const override {
+    sharded_metrics all = network_metrics();
+    for (group_id const id : host_.groups()) {
+      if (id != metadata_group)
+        all.replicas.push_back({id, host_.leads(id), host_.is_asleep(id), host_.applied(id).value});
+    }
+    return all;
+  }
+  std::string prometheus_text() const override {
+    sharded_metrics const all = network_metrics();
     detail::metrics_writer out;
+    detail::write_connections(out, all, all);
+    out.add("map_version", "Version of this node's shard map; 0 until a joining node is added.",
+            all.map_version);
+    out.add("requests", "Requests that this node is serving.", all.requests);
+    out.add("relayed_total", "Requests relayed for clients without a direct connection.",
+            all.relayed);
     if (network_.map() != nullptr) node_health{network_, host_}.add_metrics(out);
     detail::write_cluster_id(out, network_.cluster_id());
     host_.add_metrics(out);
@@ -77,18 +94,28 @@ class running_node final : public shard_node, network_host, host_port {
     if (network_.map() != nullptr) node_health{network_, host_}.add_tables(all);
     for (group_id const group : host_.groups()) {
       if (group == metadata_group || !host_.leads(group)) continue;
-      all.now = host_.replica(group)->estimated_time(env_.node.now());
+      all.now = host_.replica(group)->estimated_time(env_.alarms.now());
       host_.state(group).user()->report(all);
     }
     return all;
   }
-  std::string unready() const override {
-    if (failure_) return failure_->what();
-    if (std::string why = network_.unready(); !why.empty()) return why;
-    return node_health{network_, host_}.unready(options_.election_timeout, env_.node.now());
+  std::string unready() const override { return env_.tls.unready(own_unready()); }
+  char const* broken_invariant() const override {
+    if (control_ && network_.map() == nullptr) return "node: it has a control plane without a map";
+    return nullptr;
   }
 
  private:
+  std::string own_unready() const {
+    if (failure_) return failure_->what();
+    if (std::string why = network_.unready(); !why.empty()) return why;
+    return node_health{network_, host_}.unready(options_.election_timeout, env_.alarms.now());
+  }
+  sharded_metrics network_metrics() const {
+    sharded_metrics all = network_.metrics();
+    all.certificate_expires_at = env_.tls.expires_at();
+    return all;
+  }
   node_id self() const noexcept { return {options_.id}; }
 
   void on_map(shard_map const& map) override {
@@ -98,7 +125,7 @@ class running_node final : public shard_node, network_host, host_port {
     }
     if (control_) return control_->on_map();
     if (shard_map const* const first = network_.initial_map()) {
-      error const bad = bootstrap_replicas(env_.storage, *first, self());
+      error const bad = bootstrap_replicas(setup_.storage, *first, self());
       if (bad.code != errc::ok) return on_failure(failure_kind::data, bad.what);
     }
     options_.max_sessions = network_.first_limits().max_sessions;
@@ -112,7 +139,7 @@ class running_node final : public shard_node, network_host, host_port {
                          [this](std::string const& event) { report(event); },
                          [this](node_id peer) { return network_.is_lost(peer); },
                          [this] {
-                           return network_.must_claim_id() ? std::optional{env_.storage.disk_id()}
+                           return network_.must_claim_id() ? std::optional{setup_.storage.disk_id()}
                                                            : std::nullopt;
                          },
                          [this](bool is_granted) { network_.on_claim(is_granted); },
@@ -124,7 +151,7 @@ class running_node final : public shard_node, network_host, host_port {
     if (failure_) return;
     failure_.emplace(why, kind);
     host_.stop();
-    shutdown_.set(env_.node.now());
+    shutdown_.set(env_.alarms.now());
   }
   void shut_down() {
     stop();
@@ -163,7 +190,7 @@ class running_node final : public shard_node, network_host, host_port {
   bool serves_reads(group_id group) const override { return host_.serves_reads(group); }
   void cancel_query(group_id group, ticket id) override { host_.cancel_query(group, id); }
   bool is_administrative(byte_view request) override {
-    if (!any_state_) any_state_ = env_.make_state(0, options_.shards);
+    if (!any_state_) any_state_ = setup_.make_state(0, options_.shards);
     return any_state_->is_administrative(request);
   }
   void on_space(node_id from, space_notice const& theirs) override {
@@ -176,7 +203,7 @@ class running_node final : public shard_node, network_host, host_port {
 
   std::unique_ptr<group_state> initial_state(group_id group) override {
     if (group == metadata_group) return make_metadata_state();
-    std::unique_ptr<group_state> state = env_.make_state(group, network_.map()->shards());
+    std::unique_ptr<group_state> state = setup_.make_state(group, network_.map()->shards());
     state->configure(
         network_.first_limits().transactions,
         options_.awaits_restore || network_.recovery().history().emptied.contains(group));
@@ -184,7 +211,7 @@ class running_node final : public shard_node, network_host, host_port {
     return state;
   }
   void check_initial_state(group_id group, group_sessions const& current) override {
-    group_sessions const own{{env_.make_state(group, network_.map()->shards()), {}},
+    group_sessions const own{{setup_.make_state(group, network_.map()->shards()), {}},
                              own_max_sessions_,
                              kept_response_bytes(options_, group)};
     for (std::string const& each : runtime::initial_state_check{own}.differences(current)) {
@@ -216,6 +243,7 @@ class running_node final : public shard_node, network_host, host_port {
   void report(std::string const& event) override { network_.report(event); }
 
   node_environment env_;
+  shard_setup setup_;
   sharded_options options_;  // with the cluster's `max_sessions`, once there is a map
   std::uint32_t own_max_sessions_ = options_.max_sessions;
   std::vector<map_node> peers_;
@@ -224,17 +252,17 @@ class running_node final : public shard_node, network_host, host_port {
   maybe_error failure_;
   node_network network_;
   shard_host host_;
-  image_server images_{env_.node, host_, env_.background.backups};
-  operator_queries tools_{self(), network_, host_, env_.machine.versions};
+  image_server images_{env_.alarms, host_, setup_.background.backups};
+  operator_queries tools_{self(), network_, host_, setup_.machine.versions};
   resolver resolver_;
   std::optional<control_plane> control_;  // once there is a map
-  runtime::alarm_queue::alarm shutdown_{env_.node, [this] { shut_down(); }};
+  runtime::alarm_queue::alarm shutdown_{env_.alarms, [this] { shut_down(); }};
 };
 
 template <class Node>
-std::unique_ptr<shard_node> make_shard_node(node_environment environment,
+std::unique_ptr<shard_node> make_shard_node(node_environment environment, shard_setup setup,
                                             sharded_options const& options) {
-  return std::make_unique<Node>(std::move(environment), options);
+  return std::make_unique<Node>(std::move(environment), std::move(setup), options);
 }
 
 }  // namespace synod::inline SYNOD_ABI::runtime::sharding

@@ -9,6 +9,7 @@
 #include "synod/base/abi.hpp"
 #include "synod/consensus/payload.hpp"
 #include "synod/replica/answer.hpp"
+#include "synod/runtime/node/node.hpp"
 #include "synod/runtime/shard/base/ids.hpp"
 #include "synod/service/service_options.hpp"
 
@@ -18,12 +19,6 @@ struct shard_map;
 struct space_notice;
 
 inline constexpr std::size_t max_peer_frame_bytes = std::size_t{4} << 20;
-
-/// Null: plain connections. Both outlive the network.
-struct link_security {
-  adapters::encryption* peers = nullptr;
-  adapters::encryption* clients = nullptr;
-};
 
 class network_host {
  public:

@@ -1,36 +1,26 @@
 // SPDX-License-Identifier: BSL-1.0
-// A node of a service as the code in its loop sees it, whichever protocol it agrees by.
+// A node of a service as the code in its loop sees it, whatever its machine and its protocol.
 #pragma once
 
 #include "synod/base/detail/suspend_macros.inc"
 
-#include <boost/asio/io_context.hpp>
-#include <cstddef>
 #include <cstdint>
 #include <functional>
 #include <memory>
 #include <mutex>
+#include <optional>
 #include <source_location>
-#include <span>
 #include <string>
 #include <utility>
-#include <vector>
 
-#include "synod/adapters/asio/call_host.hpp"
 #include "synod/base/abi.hpp"
 #include "synod/machine/sessions.hpp"
-#include "synod/runtime/asio/backup_taker.hpp"
-#include "synod/runtime/node/node_reports.hpp"
-#include "synod/runtime/plain/service_tuning.hpp"
+#include "synod/runtime/calls/any_machine.hpp"
+#include "synod/runtime/node/call_host.hpp"
+#include "synod/runtime/node/node_list.hpp"
+#include "synod/runtime/plain/backup_taker.hpp"
 #include "synod/service/any_log.hpp"
-#include "synod/service/go_on_alone.hpp"
 #include "synod/service/metrics.hpp"
-#include "synod/service/service_options.hpp"
-#include "synod/wire/peer_address.hpp"
-
-#if !defined(SYNOD_SEPARATE_COMPILATION)
-#include "synod/runtime/asio/backup_runner.hpp"
-#endif
 
 namespace synod::inline SYNOD_ABI {
 
@@ -40,9 +30,8 @@ class client_port;
 
 namespace adapters {
 
-/// `Machine` works on bytes. But for `metrics`, all of this is for the thread of the loop, while
-/// the node runs; calls are made there by `attach`, `add` and `turn`.
-template <class Machine>
+/// But for `metrics` and `backup`, all of this is for the thread of the loop, while the node runs;
+/// calls are made there by `attach`, `add` and `turn`.
 class service_node : public call_host {
  public:
   /// From any thread, at any time: as the last turn of the loop left them.
@@ -53,21 +42,23 @@ class service_node : public call_host {
   virtual service_metrics current_metrics() const = 0;
 
   /// What this node has applied, which may be less than the others have.
-  virtual machine::sessions<Machine> const& state() const noexcept = 0;
+  virtual machine::sessions<runtime::any_machine> const& state() const noexcept = 0;
   virtual any_log const& log() const noexcept = 0;
   /// Begins to take one. False: there is nothing new, or one is under way.
   virtual bool take_snapshot() noexcept = 0;
 
   /// Who the service is to have, and where.
-  virtual std::vector<peer_location> const& nodes() const noexcept = 0;
+  virtual runtime::node_list const& nodes() const noexcept = 0;
   virtual bool is_connected(node_id node) const = 0;
   /// The `service_tuning::about` of a node that is connected.
   virtual std::string about(node_id node) const = 0;
   /// This node's `service_tuning::program`.
-  virtual std::string program() const { return service_tuning{}.program; }
+  virtual std::string program() const = 0;
 
+  /// Why it has stopped by itself.
+  virtual runtime::maybe_error const& failure() const = 0;
   /// Why `/readyz` fails; empty if it succeeds.
-  virtual std::string unready() const { return {}; }
+  virtual std::string unready() const = 0;
 
   /// The port of `service_options::clients`, as bound; 0 without one.
   virtual std::uint16_t client_port() const { return 0; }
@@ -77,6 +68,8 @@ class service_node : public call_host {
   /// Where this node leads, that one is to lead; 0: any. `hands_over` until it does, or cannot.
   virtual void hand_over(node_id to) noexcept = 0;
   virtual bool hands_over() const noexcept = 0;
+  /// Hands over, and then calls `ready`, perhaps immediately.
+  virtual void prepare_to_stop(std::function<void()> const& ready) { ready(); }
 
   /// See `encryption::reload_certificates`. Does nothing without TLS.
   virtual bool reload_certificates() { return true; }
@@ -87,7 +80,7 @@ class service_node : public call_host {
   /// See `basic_service::backup`. Not on the loop's thread.
   backup_info backup(std::string const& path, duration timeout, std::source_location by,
                      bool is_final = false) {
-    SYNOD_EXPECTS_OF(by, !loop_.get_executor().running_in_this_thread(),
+    SYNOD_EXPECTS_OF(by, can_block(),
                      "backup: would block the service's thread; use node().start_backup there");
     return backups_->take(path, timeout, is_final);
   }
@@ -102,31 +95,24 @@ class service_node : public call_host {
   using call_host::call_host;
   ~service_node() = default;
 
-  void note_metrics() {
+  void publish_metrics(service_metrics const& now) {
     std::lock_guard const lock(metrics_mutex_);
-    metrics_ = current_metrics();
+    metrics_ = now;
   }
   /// What the node has done stays; it leads, follows and reaches nobody any more.
-  void note_end() {
-    backups_->stop();
+  void publish_stop() {
+    if (backups_) backups_->stop();
     std::lock_guard const lock(metrics_mutex_);
     metrics_.who_leads = {metrics_.who_leads.ballot, std::nullopt, false};
     metrics_.connected = metrics_.calls = 0;
   }
 
- private:
-  mutable std::mutex metrics_mutex_;
-  service_metrics metrics_;
-  std::shared_ptr<runtime::backup_taker> backups_ =
-      runtime::make_backup_runner(loop_, *this, calls_);
-};
+  std::shared_ptr<runtime::backup_taker> backups_;  // null only if the driver has no files
 
-/// Opens the log and takes part. Throws `service_error`. Defined in service_host.hpp.
-template <class Machine, class Core>
-std::shared_ptr<service_node<Machine>> start_node(boost::asio::io_context& loop,
-                                                  std::span<synod::detail::call_type const> types,
-                                                  service_options const& options,
-                                                  service_tuning const& tuning, Machine initial);
+ private:
+  mutable std::mutex metrics_mutex_;  // guards the next
+  service_metrics metrics_;
+};
 
 }  // namespace adapters
 }  // namespace synod::inline SYNOD_ABI

@@ -1,10 +1,16 @@
 // SPDX-License-Identifier: BSL-1.0
-// The definitions of adapters/asio/call_host.hpp.
+// The definitions of runtime/node/call_host.hpp.
 #pragma once
 
 #include "synod/base/detail/suspend_macros.inc"
 
-#include "synod/adapters/asio/call_host.hpp"
+#include <algorithm>
+#include <chrono>
+#include <condition_variable>
+#include <mutex>
+#include "synod/machine/session_nodes.hpp"
+#include "synod/runtime/node/call_host.hpp"
+#include "synod/runtime/node/node_list.hpp"
 
 namespace synod::inline SYNOD_ABI::adapters {
 
@@ -14,14 +20,14 @@ SYNOD_INLINE call_host::sole_route::~sole_route() = default;
 
 SYNOD_INLINE void call_host::pass_to_router(synod::detail::untyped_call const& call,
                                             synod::detail::call_listener listener) {
-  if (scheduler_->is_inherited() || !router_.submit(call, type_in(types_, call), listener))
+  if (clock_.is_inherited() || !router_.submit(call, type_in(types_, call), listener))
     listener.tell(call_status::not_running);
 }
 
 SYNOD_INLINE void call_host::submit_and_wait(synod::detail::untyped_call const& call,
                                              synod::detail::call_listener listener,
                                              std::source_location by) {
-  SYNOD_EXPECTS_OF(by, !loop_.get_executor().running_in_this_thread(),
+  SYNOD_EXPECTS_OF(by, can_block(),
                    "call: would deadlock on the event loop's thread; use submit there");
   struct waiting {
     synod::detail::call_listener listener;
@@ -43,19 +49,17 @@ SYNOD_INLINE void call_host::submit_and_wait(synod::detail::untyped_call const& 
 }
 
 SYNOD_INLINE void call_host::change_nodes(std::string const& list, std::source_location by) {
-  SYNOD_EXPECTS_OF(by, !loop_.get_executor().running_in_this_thread(),
-                   "change_nodes: would deadlock on the event loop's thread");
+  SYNOD_EXPECTS_OF(by, can_block(), "change_nodes: would deadlock on the event loop's thread");
   std::vector<peer_location> nodes;
   if (auto const wrong = parse_peers(list, nodes, max_service_nodes))
     throw service_error("nodes: " + *wrong);
   if (list.size() > machine::max_node_list_bytes)
     throw service_error("nodes: more than 1024 bytes");
-  if (scheduler_->is_inherited() || router_.is_closed()) throw service_error(has_stopped);
+  if (clock_.is_inherited() || router_.is_closed()) throw service_error(has_stopped);
   auto const taken = std::make_shared<std::promise<char const*>>();
   auto answer = taken->get_future();
-  runtime::post_to(loop_, [this, weak = weak_from_this(), nodes, taken] {
-    auto const self = weak.lock();
-    if (!self || is_stopped_) return taken->set_value(has_stopped);
+  post_([this, nodes, taken] {
+    if (is_stopped_) return taken->set_value(has_stopped);
     runtime::with_nodes_command(nodes, [&](auto const& command) { calls_.add_first(command); });
     when_settled_.push_back(taken);
     turn();
@@ -78,58 +82,73 @@ SYNOD_INLINE void call_host::add(ticket id, delivery how, std::uint64_t order, i
   router_.add(route_, call, bytes);
 }
 
-SYNOD_INLINE void call_host::turn() noexcept {
+SYNOD_INLINE bool call_host::begin_turn() noexcept {
   SYNOD_EXPECTS(!is_in_caller_, "turn: called by `on_turn`");
-  if (is_stopped_) return;
+  needs_round_ = true;
+  if (is_stopped_ || rounds_) return false;
+  rounds_ = 0;
   if (router_.is_woken()) router_.take_inbox(now());
-  for (int round = 0; round == 0 || has_replied_; ++round) {
-    if (round == max_rounds) {  // the loop has more to do
-      wake();
-      break;
-    }
-    has_replied_ = false;
-    round_began_ = now();
-    if (caller_ != nullptr) {
-      is_in_caller_ = true;
-      caller_->on_turn();
-      is_in_caller_ = false;
-    }
-    serve(round_began_);
-    replied_at_.reset();
-    if (is_stopped_) return;
+  return true;
+}
+
+SYNOD_INLINE std::optional<instant> call_host::begin_round() noexcept {
+  replied_at_.reset();
+  if (is_stopped_ || !std::exchange(needs_round_, false)) return std::nullopt;
+  if (rounds_ == max_rounds) {  // the loop has more to do
+    wake();
+    return std::nullopt;
   }
+  rounds_ = rounds_.value_or(0) + 1;
+  round_began_ = now();
+  if (caller_ != nullptr) {
+    is_in_caller_ = true;
+    caller_->on_turn();
+    is_in_caller_ = false;
+  }
+  return round_began_;
+}
+
+SYNOD_INLINE void call_host::end_turn() noexcept {
+  rounds_.reset();
+  if (is_stopped_) return;
   if (!when_settled_.empty() && calls_.is_settled()) {
     auto const status = calls_.first_status();
     if (status == machine::detail::denied_entry) tell_settled(is_denied);
     tell_settled(status == machine::session_status::ok ? nullptr : knows_no_roles);
   }
   tell_later();
-  arm(earlier(next_deadline(), calls_.next_deadline()));
+  if (auto const due = calls_.next_deadline()) alarm_.set(*due);
 }
 
-SYNOD_INLINE void call_host::end_calls() {
+SYNOD_INLINE void call_host::close_inbox() {
   SYNOD_EXPECTS(!is_in_caller_, "service: stopped by `on_turn`; post that to the loop");
+  is_stopped_ = true;
   router_.close();
-  timer_.cancel();
+  alarm_.cancel();
   router_.take_inbox(now());
-  end();
+}
+
+SYNOD_INLINE void call_host::end_calls(runtime::maybe_error const& failure) {
   router_.end_calls();
   tell_settled(has_stopped);
-  if (caller_ != nullptr) caller_->on_end(failure_ ? &*failure_ : nullptr);
-  scheduler_->stop();
+  if (caller_ != nullptr) caller_->on_end(failure ? &*failure : nullptr);
+}
+
+SYNOD_INLINE void call_host::deliver_last_outcomes() {
   while (router_.is_delivering() || !calls_.finished().empty()) tell();
 }
 
-SYNOD_INLINE call_host::call_host(boost::asio::io_context& loop,
+SYNOD_INLINE call_host::call_host(runtime::node_environment const& environment,
                                   std::span<synod::detail::call_type const> types,
-                                  runtime::call_limits const& chosen,
-                                  std::function<void(std::string_view)> events)
-    : runtime::loop_host(loop, std::move(events)),
-      calls_(session_timeout, runtime::call_router::leeway_of(chosen.timeout), chosen.sessions),
+                                  runtime::call_limits const& limits)
+    : calls_(runtime::call_session_timeout, runtime::call_router::leeway_of(limits.timeout),
+             limits.sessions),
+      alarms_(environment.alarms),
+      clock_(environment.clock),
+      post_(environment.post),
       types_(types),
-      router_(chosen, false,
-              [this] { runtime::post_while_alive(loop_, weak_from_this(), [this] { turn(); }); }),
-      timer_(loop) {}
+      router_(limits, false, [this] { post_([this] { turn(); }); }),
+      alarm_(alarms_, [this] { turn(); }) {}
 
 SYNOD_INLINE void call_host::tell_settled(char const* why_not) {
   for (auto const& each : std::exchange(when_settled_, {})) each->set_value(why_not);
@@ -138,7 +157,7 @@ SYNOD_INLINE void call_host::tell_settled(char const* why_not) {
 SYNOD_INLINE void call_host::tell_later() {
   if (is_telling_ || (!router_.is_delivering() && calls_.finished().empty())) return;
   is_telling_ = true;
-  runtime::post_while_alive(loop_, weak_from_this(), [this] {
+  post_([this] {
     // A listener may throw, and may end this: the others are told all the same.
     struct finally {
       call_host& host;
@@ -162,20 +181,6 @@ SYNOD_INLINE void call_host::tell() {
     } else {
       one.what.listener.tell(one.status);
     }
-  });
-}
-
-SYNOD_INLINE void call_host::arm(std::optional<instant> due) {
-  if (!due || (armed_ && *armed_ <= *due)) return;
-  armed_ = due;
-  timer_.expires_at(to_chrono(*due));
-  runtime::wait_on(timer_, [this, weak = weak_from_this()](boost::system::error_code stopped) {
-    if (stopped) return;
-    auto const self = weak.lock();
-    if (!self || is_stopped_) return;
-    armed_.reset();
-    on_time();
-    turn();
   });
 }
 

@@ -2,7 +2,7 @@
 // The definitions that every node and every client needs.
 #pragma once
 
-#include "synod/adapters/asio/detail/call_host.ipp"
 #include "synod/runtime/asio/host_runner.ipp"
 #include "synod/runtime/asio/loop_host.ipp"
 #include "synod/runtime/asio/loop_scheduler.ipp"
+#include "synod/runtime/node/call_host.ipp"

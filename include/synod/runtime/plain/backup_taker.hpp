@@ -1,17 +1,17 @@
 // SPDX-License-Identifier: BSL-1.0
-// The interface of `backup_runner`, so that only the code that creates a node compiles it.
+// Writes the backups of a plain node to files. The Asio host has the implementation.
 #pragma once
 
 #include "synod/base/detail/suspend_macros.inc"
 
-#include <boost/asio/io_context.hpp>
+#include <cstddef>
 #include <functional>
-#include <memory>
 #include <string>
+#include <vector>
 
 #include "synod/base/abi.hpp"
 #include "synod/base/time.hpp"
-#include "synod/runtime/calls/outstanding_calls.hpp"
+#include "synod/runtime/node/admin_calls.hpp"
 #include "synod/store/backup_info.hpp"
 
 namespace synod::inline SYNOD_ABI::runtime {
@@ -24,17 +24,15 @@ class backup_taker {
   /// On the loop's thread. See `service_node::start_backup`.
   virtual void start(std::string const& path, duration timeout,
                      std::function<void(std::string const&)> done) = 0;
+  /// On the loop's thread. The response to an administrator who downloads one.
+  virtual std::vector<std::byte> serve(read_backup_part const& request) = 0;
+  virtual bool holds_download() const noexcept = 0;
   /// Cancels the running backup and all later ones.
   virtual void stop() = 0;
 
  protected:
   ~backup_taker() = default;
 };
-
-/// Defined in backup_runner.hpp.
-template <class Node>
-std::shared_ptr<backup_taker> make_backup_runner(boost::asio::io_context& loop, Node& node,
-                                                 outstanding_calls& calls);
 
 }  // namespace synod::inline SYNOD_ABI::runtime
 

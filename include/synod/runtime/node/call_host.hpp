@@ -1,49 +1,32 @@
 // SPDX-License-Identifier: BSL-1.0
-// Takes calls from any thread to the loop that serves them, and tells what became of them.
+// Takes calls from any thread to the thread that serves them, and delivers their outcomes.
 #pragma once
 
 #include "synod/base/detail/suspend_macros.inc"
 
-#include <algorithm>
 #include <atomic>
-#include <boost/asio/io_context.hpp>
-#include <boost/asio/steady_timer.hpp>
-#include <chrono>
-#include <condition_variable>
 #include <cstddef>
 #include <cstdint>
 #include <functional>
 #include <future>
 #include <memory>
-#include <mutex>
 #include <optional>
 #include <source_location>
 #include <span>
 #include <string>
-#include <string_view>
 #include <utility>
 #include <vector>
 
 #include "synod/base/abi.hpp"
-#include "synod/base/byte_queue.hpp"
-#include "synod/base/chrono.hpp"
 #include "synod/base/contract.hpp"
 #include "synod/base/detail/linkage.hpp"
-#include "synod/consensus/payload.hpp"
-#include "synod/machine/session_nodes.hpp"
-#include "synod/runtime/asio/any_handler.hpp"
-#include "synod/runtime/asio/blocked_signals.hpp"
-#include "synod/runtime/asio/loop_host.hpp"
-#include "synod/runtime/asio/loop_scheduler.hpp"
 #include "synod/runtime/calls/call_limits.hpp"
 #include "synod/runtime/calls/call_router.hpp"
 #include "synod/runtime/calls/outstanding_calls.hpp"
-#include "synod/runtime/node/node_list.hpp"
-#include "synod/runtime/wire/single_line.hpp"
+#include "synod/runtime/node/node.hpp"
 #include "synod/service/call_target.hpp"
 #include "synod/service/call_type.hpp"
 #include "synod/service/load_metrics.hpp"
-#include "synod/service/service_options.hpp"
 
 namespace synod::inline SYNOD_ABI::adapters {
 
@@ -63,30 +46,29 @@ class loop_caller {
   ~loop_caller() = default;
 };
 
-/// What a service and a client share. Whoever derives from it says how entries and questions travel
-/// (`propose`, `query`), and drives it by `turn` after everything that happens in the loop.
-/// Listeners are told in a turn of the loop of their own: they may do anything, also end the host.
-class call_host : public synod::detail::call_target,
-                  public runtime::loop_host,
-                  public std::enable_shared_from_this<call_host> {
+/// The calls of a plain node or of its client, without I/O. The derived class sends them in its
+/// `turn`. Listeners are notified in an event of their own, so they may even destroy the service.
+class call_host : public synod::detail::call_target {
  public:
+  call_host(call_host const&) = delete;
+  call_host& operator=(call_host const&) = delete;
+
   // --- from any thread ---
 
   void call(synod::detail::untyped_call const& call, synod::detail::call_listener listener,
             std::source_location by) override {
     submit_and_wait(call, listener, by);
   }
-
   void submit(synod::detail::untyped_call const& call,
               synod::detail::call_listener listener) override {
     pass_to_router(call, listener);
   }
   void cancel(synod::detail::cancel_scope& scope) override {
-    if (!scheduler_->is_inherited()) router_.cancel(scope);
+    if (!clock_.is_inherited()) router_.cancel(scope);
   }
   std::uint64_t new_order() noexcept override { return ++orders_; }
   log_index last_index() const noexcept override { return {last_index_}; }
-  synod::detail::scheduler* timers() noexcept override { return scheduler_.get(); }
+  synod::detail::scheduler* timers() noexcept override { return &clock_; }
 
   /// As `service::change_nodes`.
   void change_nodes(std::string const& list, std::source_location by);
@@ -106,49 +88,56 @@ class call_host : public synod::detail::call_target,
   void add(ticket id, delivery how, std::uint64_t order, instant until,
            std::span<std::byte const> bytes);
 
-  virtual void propose(ticket id, payload entries) noexcept = 0;
-  virtual void query(ticket id, std::span<std::byte const> question) noexcept = 0;
-
   /// Something has happened: serves what is to be served, and sets the timer.
-  void turn() noexcept;
-
-  /// Before a `stop` that cannot wait: sends the revocations once.
-  void revoke_leases_now() override {
-    if (is_stopped_ || is_in_caller_) return;
-    runtime::loop_host::revoke_leases_now();
-    if (scheduler_->is_stop_delayed()) turn();
-  }
+  virtual void turn() noexcept = 0;
 
  protected:
-  call_host(boost::asio::io_context& loop, std::span<synod::detail::call_type const> types,
-            runtime::call_limits const& chosen, std::function<void(std::string_view)> events);
+  call_host(runtime::node_environment const& environment,
+            std::span<synod::detail::call_type const> types, runtime::call_limits const& limits);
   ~call_host() = default;
 
-  /// Commands of a session keep it open for so long.
-  static constexpr duration session_timeout = runtime::call_session_timeout;
+  instant now() const noexcept { return alarms_.now(); }
+  bool is_stopped() const noexcept { return is_stopped_; }
+  bool can_block() const { return clock_.can_block(); }
 
-  static std::optional<instant> earlier(std::optional<instant> a, std::optional<instant> b) {
-    return !a || (b && *b < *a) ? b : a;
+  // --- the phases of a `turn` ---
+
+  /// False after the stop, and inside another turn, which then gets one more round.
+  bool begin_turn() noexcept;
+  /// Lets the `loop_caller` add calls. Returns the time, or nothing if no more round is needed.
+  std::optional<instant> begin_round() noexcept;
+  void end_turn() noexcept;
+
+  void turn_soon() { alarm_.set({}); }
+  void turn_unless_in_caller() noexcept {
+    if (!is_in_caller_) turn();
   }
 
-  /// Sends calls, and whatever else is due.
-  virtual void serve(instant now) noexcept = 0;
-  /// When `on_time` is due, but for calls.
-  virtual std::optional<instant> next_deadline() noexcept { return std::nullopt; }
-  virtual void on_time() noexcept {}
+  // --- the phases of a stop ---
+
+  void close_inbox();
+  /// After the connections are closed.
+  void end_calls(runtime::maybe_error const& failure);
+  /// After the clock has stopped.
+  void deliver_last_outcomes();
 
   void add_call_metrics(load_metrics& to) const noexcept {
     to.call_latency.add(call_latency_);
     to.overload_rejections += router_.overload_rejections();
   }
+  /// Between turns.
+  char const* broken_call_invariant() const noexcept {
+    if (rounds_ || is_in_caller_) return "calls: a turn has not ended";
+    if (!is_stopped_ && calls_.waits() && !alarm_.is_set()) return "calls: they cannot time out";
+    if (!when_settled_.empty() && calls_.is_settled()) return "calls: a change of nodes is done";
+    return nullptr;
+  }
+
   runtime::outstanding_calls calls_;
 
  private:
   static constexpr int max_rounds = 8;  // of one turn
 
-  std::weak_ptr<runtime::loop_host> weak_loop_host() final { return weak_from_this(); }
-  void end_calls_and_timers() final { end_calls(); }
-  void end_calls();
   void pass_to_router(synod::detail::untyped_call const& call,
                       synod::detail::call_listener listener);
   void submit_and_wait(synod::detail::untyped_call const& call,
@@ -168,8 +157,8 @@ class call_host : public synod::detail::call_target,
 
     void on_outcome(outstanding_call const& call, call_status status,
                     std::span<std::byte const> response) noexcept override {
-      host.has_replied_ = true;
-      if (!host.replied_at_) host.replied_at_ = now();
+      host.needs_round_ = true;
+      if (!host.replied_at_) host.replied_at_ = host.now();
       host.count(call, status, *host.replied_at_);
       host.caller_->on_reply(call.id, status, response);
     }
@@ -183,10 +172,9 @@ class call_host : public synod::detail::call_target,
   void tell_later();
   void tell();
 
-  // --- time ---
-
-  void arm(std::optional<instant> due);
-
+  runtime::alarm_queue& alarms_;
+  synod::detail::scheduler& clock_;
+  std::function<void(std::function<void()>)> post_;
   std::span<synod::detail::call_type const> types_;
   runtime::call_router router_;
   sole_route route_{*this};
@@ -194,22 +182,24 @@ class call_host : public synod::detail::call_target,
   std::atomic<std::uint64_t> orders_{0};
   std::atomic<std::uint64_t> last_index_{0};
 
+  // Callers of `change_nodes`. After a turn, there are none unless `calls_` is unsettled.
   std::vector<std::shared_ptr<std::promise<char const*>>> when_settled_;
   loop_caller* caller_ = nullptr;
-  bool has_replied_ = false;           // to that one
-  instant round_began_;                // of the current round of a turn
+  std::optional<int> rounds_;          // that have begun; set exactly inside a turn
+  bool needs_round_ = false;           // after a reply to the caller, or an event inside the turn
+  instant round_began_;                // of the current round
   std::optional<instant> replied_at_;  // one reading of the clock serves a round's replies
   duration_histogram call_latency_;
-  bool is_in_caller_ = false;
-  bool is_telling_ = false;
-  boost::asio::steady_timer timer_;
-  std::optional<instant> armed_;
+  bool is_in_caller_ = false;  // only inside a turn
+  bool is_telling_ = false;    // exactly one `tell` is posted or running
+  bool is_stopped_ = false;
+  runtime::alarm_queue::alarm alarm_;  // after a turn, set while a call waits
 };
 
 }  // namespace synod::inline SYNOD_ABI::adapters
 
 #if !defined(SYNOD_SEPARATE_COMPILATION)
-#include "synod/adapters/asio/detail/call_host.ipp"
+#include "synod/runtime/node/call_host.ipp"
 #endif
 
 #include "synod/base/detail/restore_macros.inc"
