@@ -183,17 +183,14 @@ template <queryable Machine, class Core>
 class service<Machine, Core> : public basic_service, public replicated<byte_machine> {
   static_assert(sizeof(typename detail::byte_machine_finding<Machine>::report) != 0);
 
-  using base = basic_service;
-
  public:
   explicit service(service_options const& options, Machine initial = {},
                    service_tuning const& tuning = {})
-      : base(base::template options, tuning, program_of<byte_machine, Core>(std::move(initial))),
+      : basic_service(options, tuning, program_of<byte_machine, Core>(detail::erase_type<Machine>(std::move(initial)))),
         replicated(node()) {}
   service(boost::asio::io_context& loop, service_options const& options, Machine initial = {},
           service_tuning const& tuning = {})
-      : base(loop, base::template options, tuning,
-             program_of<byte_machine, Core>(std::move(initial))),
+      : basic_service(loop, options, tuning, program_of<byte_machine, Core>(detail::erase_type<Machine>(std::move(initial)))),
         replicated(node()) {}
 
   /// As of a typed machine's service.

@@ -20,7 +20,6 @@ INTERNAL = {
     "log_thread_options",
     "reconfiguration_options",
     "recovery_options",
-    "replica_host_options",
     "shared_log_limits",
 }
 PAGES_OF_PROGRAMS = {

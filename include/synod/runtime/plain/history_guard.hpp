@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: BSL-1.0
 // Keeps a member away from other histories, and fences it if its own may be wrong.
 // docs/data-safety.md states the rules.
-// long because it is one class.
 #pragma once
 
 #include "synod/base/detail/suspend_macros.inc"

@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: BSL-1.0
 // The peer protocol of a plain service (runtime/wire/peer_frames.hpp) on `peer_links`.
-// long because it is one class.
 #pragma once
 
 #include "synod/base/detail/suspend_macros.inc"
