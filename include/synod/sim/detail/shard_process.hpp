@@ -108,7 +108,9 @@ class shard_process final : public detail::node_sim::simulated_driver,
     return {std::shared_ptr<void>{}, &endpoints_.back()->runs_on(*this)};
   }
   void after_alarms() override {
-    char const* const broken = node ? node->broken_invariant() : nullptr;
+    char const* broken = nullptr;
+    if (node) broken = node->broken_invariant();
+    if (client) broken = client->calls().broken_invariant();
     if (broken != nullptr) sim_.fail("node " + std::to_string(host_) + ": " + broken);
   }
 

@@ -14,6 +14,7 @@
 #include "synod/base/abi.hpp"
 #include "synod/runtime/plain/backup_source.hpp"
 #include "synod/sim/detail/plain_process.hpp"
+#include "synod/text.hpp"
 #include "tests/runtime/sim/node/service.hpp"
 
 namespace synod::inline SYNOD_ABI::detail::node_sim {

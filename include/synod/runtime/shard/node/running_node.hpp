@@ -102,7 +102,7 @@ class running_node final : public shard_node, network_host, host_port {
   std::string unready() const override { return env_.tls.unready(own_unready()); }
   char const* broken_invariant() const override {
     if (control_ && network_.map() == nullptr) return "node: it has a control plane without a map";
-    return nullptr;
+    return network_.calls().broken_invariant();
   }
 
  private:
