@@ -117,7 +117,7 @@ set(parts_of_out_of_memory node)
 set(parts_of_server client)
 set(parts_of_service local_cluster coordination_handles)
 set(parts_of_service_tcp node)
-set(parts_of_shard sharded coordination_handles)
+set(parts_of_shard plain_node sharded coordination_handles)
 set(parts_of_shard_tcp node sharded coordination_handles)
 set(parts_of_tls node)
 # Files that share a further translation unit of their program, so that a change recompiles less.

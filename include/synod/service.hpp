@@ -186,11 +186,15 @@ class service<Machine, Core> : public basic_service, public replicated<byte_mach
  public:
   explicit service(service_options const& options, Machine initial = {},
                    service_tuning const& tuning = {})
-      : basic_service(options, tuning, program_of<byte_machine, Core>(detail::erase_type<Machine>(std::move(initial)))),
+      : basic_service(
+            options, tuning,
+            program_of<byte_machine, Core>(detail::erase_type<Machine>(std::move(initial)))),
         replicated(node()) {}
   service(boost::asio::io_context& loop, service_options const& options, Machine initial = {},
           service_tuning const& tuning = {})
-      : basic_service(loop, options, tuning, program_of<byte_machine, Core>(detail::erase_type<Machine>(std::move(initial)))),
+      : basic_service(
+            loop, options, tuning,
+            program_of<byte_machine, Core>(detail::erase_type<Machine>(std::move(initial)))),
         replicated(node()) {}
 
   /// As of a typed machine's service.

@@ -349,8 +349,8 @@ class core {
   /// Whether this node leads but lacks a commit quorum of members for which `reaches(node)` holds.
   bool is_cut_off(auto const& reaches) const noexcept {
     return leads() && !synod_is_commit_quorum(s_.places_where([&](std::size_t place) {
-      return place == s_.own_place() || reaches(s_.in_force.who.members[place].node);
-    }));
+             return place == s_.own_place() || reaches(s_.in_force.who.members[place].node);
+           }));
   }
   /// For synod's nodes. `places` has one bit for each member.
   bool synod_is_commit_quorum(std::uint64_t places) const noexcept {
