@@ -473,7 +473,7 @@ class history_guard {
   std::function<void(adapters::peer_refusal const&)> on_fenced_;
   durable_position recovered_;
   recovery_gate gate_;
-  peer_access access_{options_, log_};
+  peer_access access_{options_, log_, table_.options().encryption != nullptr};
   durable_marks marks_;
   shared_marks shared_;
   std::uint64_t sent_version_ = 0;  // of `shared_`

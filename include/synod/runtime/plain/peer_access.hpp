@@ -32,8 +32,8 @@ namespace synod::inline SYNOD_ABI::runtime {
 class peer_access {
  public:
   /// The references outlive this object.
-  peer_access(node_settings const& options, any_log& log)
-      : options_(options), log_(log), listed_(options.nodes) {
+  peer_access(node_settings const& options, any_log& log, bool has_tls)
+      : options_(options), log_(log), has_tls_(has_tls), listed_(options.nodes) {
     std::uint64_t const stored = synod::detail::access_changes(log);
     bool const has_rules =
         options.tuning.synod_access != nullptr && options.tuning.synod_access->has_rules;
@@ -91,7 +91,7 @@ class peer_access {
   bool is_closed() const noexcept {
     bool const has_rules =
         options_.tuning.synod_access != nullptr && options_.tuning.synod_access->has_rules;
-    return SYNOD_MUTANT(anyone_joins, options_.tls || has_rules || changes_ % 2 != 0, false);
+    return SYNOD_MUTANT(anyone_joins, has_tls_ || has_rules || changes_ % 2 != 0, false);
   }
   /// After a restart, `members` is the list of the options until the log has been replayed.
   bool is_member(node_id node, node_list const& members) const {
@@ -131,6 +131,7 @@ class peer_access {
 
   node_settings const& options_;
   any_log& log_;
+  bool has_tls_;
   node_list listed_;  // in the options or the log, since the start
   node_list from_peers_;
   std::uint64_t changes_ = 0;

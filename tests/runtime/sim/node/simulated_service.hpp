@@ -19,7 +19,7 @@
 
 namespace synod::inline SYNOD_ABI::detail::node_sim {
 
-class simulated_service final : public running_service {
+class simulated_service final : public running_service, private reply_handler {
  public:
   using state_reader = chain_state (*)(runtime::any_machine const&);
 
@@ -38,7 +38,9 @@ class simulated_service final : public running_service {
             }) {}
 
   void add(outstanding_call const& call, std::span<std::byte const> bytes) override {
-    calls_.add(call, bytes);
+    outstanding_call added = call;
+    if (added.handler == nullptr) added.handler = this;  // or the node would look for a callback
+    calls_.add(added, bytes);
   }
   void amend_nodes(runtime::node_list const& added, node_id removed) override {
     turn();  // a node that was paused since its start has not read the list yet
@@ -120,6 +122,9 @@ class simulated_service final : public running_service {
   }
 
  private:
+  void on_reply(outstanding_call const& /*call*/, call_status /*status*/,
+                std::span<std::byte const> /*response*/) noexcept override {}
+
   static constexpr std::uint64_t backup_order = 2;
 
   /// The client port is set afterwards, because the tiny limits that are drawn would forbid one.
