@@ -23,7 +23,7 @@ list(FILTER plain_headers INCLUDE REGEX "\\.hpp$")
 set(need_exceptions
   resilient_caller adapters/detail/backup_file adapters/files/restore runtime/node/checked_options
   sim/detail/simulated_background sim/detail/plain_process sim/detail/alarm_scheduler runtime/node/call_host
-  runtime/plain/command_admission runtime/plain/history_guard runtime/plain/node_settings runtime/plain/peer_access
+  runtime/plain/history_guard runtime/plain/node_settings runtime/plain/peer_access
   runtime/plain/plain_client runtime/plain/plain_clients runtime/plain/plain_group runtime/plain/plain_identity
   runtime/plain/plain_node runtime/plain/plain_node_base runtime/plain/plain_peers runtime/plain/plain_requests
   runtime/plain/plain_startup runtime/plain/plain_status runtime/plain/reconfiguration runtime/plain/recovery_gate

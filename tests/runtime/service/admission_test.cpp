@@ -117,7 +117,7 @@ struct admission_rig {
   synod::runtime::outstanding_calls client;
   idle_driver driver;
   node::group_space<scripted_member> space{groups, member, settings, compactor, driver};
-  node::command_admission<scripted_member> admission{member, space, own, 10};
+  node::command_admission<scripted_member> admission{member, space, own, {}, 10};
   synod::instant now;
   std::uint64_t index = 0;
   std::array<std::byte, 128> buffer{};

@@ -14,6 +14,7 @@
 #include "synod/service.hpp"
 #include "tests/runtime/service_tcp/three_nodes.hpp"
 #include "tests/support/catch.hpp"
+#include "tests/support/free_port.hpp"
 #include "tests/toolkit/machine/two_programs.hpp"
 
 using namespace synod;
@@ -75,7 +76,7 @@ TEST_CASE("a service whose core cannot change its members serves, and stops with
 TEST_CASE("a quorum rule is never asked about more voters than its options allow", "[service]") {
   std::string peers = "1=127.0.0.1:0";
   for (int id = 2; id <= 8; ++id)
-    peers += "," + std::to_string(id) + "=127.0.0.1:" + std::to_string(test::peers::free_port());
+    peers += "," + std::to_string(id) + "=127.0.0.1:" + std::to_string(test::free_port());
   std::string why;
   try {
     service<first_program, raft::core<by_rule>> const never{

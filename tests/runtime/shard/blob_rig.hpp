@@ -80,7 +80,7 @@ struct blob_rig : net_rig {
   shard_admin const& admin() const { return service; }
   shard_node& node(std::size_t id) { return *hosts[id].process->node; }
   std::uint64_t metric(std::size_t id, std::string const& name) {
-    std::string const text = node(id).metrics();
+    std::string const text = node(id).prometheus_text();
     std::size_t const at = text.find("\nsynod_" + name + " ");
     REQUIRE(at != std::string::npos);
     return std::stoull(text.substr(text.find(' ', at)));

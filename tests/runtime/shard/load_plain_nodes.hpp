@@ -91,7 +91,7 @@ class client_computer final : public calling_host {
         client_({.alarms = node_,
                  .clock = clock_,
                  .post = [this](std::function<void()> task) { events_.soon(std::move(task)); }},
-                {}, {.sessions = {.seed = in.bits()}},
+                {}, {.timeout = {}, .sessions = {.seed = in.bits()}},
                 {{{"h", static_cast<std::uint16_t>(2000 + server)}},
                  service_options{}.cluster,
                  {},

@@ -37,7 +37,7 @@ class sharded_nodes final : public cluster {
   }
   std::string metrics(std::size_t node) override {
     auto& one = *hosts_.at(node).process->node;
-    return one.metrics() + "synod_client_bytes " +
+    return one.prometheus_text() + "synod_client_bytes " +
            std::to_string(one.network().metrics().client_bytes);
   }
   log_index applied(std::size_t node) override { return hosts_.at(node).groups().applied(0); }

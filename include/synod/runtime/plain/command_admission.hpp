@@ -14,21 +14,17 @@
 #include "synod/base/mutant.hpp"
 #include "synod/runtime/calls/outstanding_calls.hpp"
 #include "synod/runtime/node/group_space.hpp"
-#include "synod/runtime/plain/plain_group.hpp"
 #include "synod/service/call_type.hpp"
 
 namespace synod::inline SYNOD_ABI::runtime {
 
-/// The references outlive this object, and so do `types`.
+/// `Group` is a `hosted_group`. The references outlive this object, and so do `types`.
+template <class Group>
 class command_admission final : synod::detail::command_gate {
  public:
-  command_admission(plain_group& group, outstanding_calls& calls,
+  command_admission(Group& group, group_space<Group>& space, outstanding_calls& calls,
                     std::span<detail::call_type const> types, std::uint32_t max_sessions) noexcept
-      : group_(group),
-        space_(group.services().space),
-        calls_(calls),
-        max_sessions_(max_sessions),
-        types_(types) {}
+      : group_(group), space_(space), calls_(calls), max_sessions_(max_sessions), types_(types) {}
   command_admission(command_admission const&) = delete;
   command_admission& operator=(command_admission const&) = delete;
   ~command_admission() { calls_.set_gate(nullptr); }
@@ -68,7 +64,7 @@ class command_admission final : synod::detail::command_gate {
     bool operator()(std::span<std::byte const> command) const { return self.is_allowed(command); }
   };
 
-  plain_state const& sessions() const noexcept { return group_.replica().machine(); }
+  auto const& sessions() const noexcept { return group_.replica().machine(); }
   call_status admit(delivery how, std::span<std::byte const> bytes) override {
     if (group_.has_alarm && (!is_entry(how) || machine::detail::reaches_machine(bytes)))
       return call_status::diverged;
@@ -108,8 +104,8 @@ class command_admission final : synod::detail::command_gate {
            has_verb(payload_reader{entries}.next(), machine::session_verb::open);
   }
 
-  plain_group& group_;
-  group_space<plain_group>& space_;
+  Group& group_;
+  group_space<Group>& space_;
   outstanding_calls& calls_;
   std::uint32_t max_sessions_;
   std::span<synod::detail::call_type const> types_;

@@ -21,6 +21,7 @@
 #include "synod/runtime/calls/read_barrier.hpp"
 #include "synod/runtime/node/client_guard.hpp"
 #include "synod/runtime/plain/command_admission.hpp"
+#include "synod/runtime/plain/plain_group.hpp"
 #include "synod/runtime/plain/plain_peers.hpp"
 #include "synod/runtime/plain/version_announcer.hpp"
 
@@ -36,7 +37,7 @@ class plain_requests {
         group_(group),
         peers_(peers),
         own_calls_(own_calls),
-        admission_(group, own_calls, types, settings.max_sessions) {}
+        admission_(group, group.services().space, own_calls, types, settings.max_sessions) {}
 
   /// After the group has recovered.
   void start() {
@@ -205,7 +206,7 @@ class plain_requests {
   plain_group& group_;  // has a replica whenever a request arrives
   plain_peers const& peers_;
   outstanding_calls& own_calls_;
-  command_admission admission_;
+  command_admission<plain_group> admission_;
   call_catalog catalog_;           // empty for a byte-level machine
   bool stamps_own_calls_ = false;  // so that their leases have an owner too
   version_announcer announcer_{settings_.self, seconds(1)};  // never runs for a byte-level machine
