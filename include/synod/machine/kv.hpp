@@ -1,7 +1,5 @@
 // SPDX-License-Identifier: BSL-1.0
 // A replicated key-value store with lifetimes.
-//
-// long because every command works on the same private table
 #pragma once
 
 #include "synod/base/detail/suspend_macros.inc"

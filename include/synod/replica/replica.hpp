@@ -5,8 +5,6 @@
 // are write_path, read_path, time_proposer, leader_lease and follower_reads; see
 // docs/request-path.md. The embedding program can use stall_watch, frozen_snapshot and
 // log_retention. record_host runs cores without a log.
-//
-// long because more than half of it is the documented public interface
 #pragma once
 
 #include "synod/base/detail/suspend_macros.inc"

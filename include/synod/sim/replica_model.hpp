@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: BSL-1.0
 // Whole replicas of a log protocol under simulation, as they ship: with clients, forwarded
 // requests, batches, replicated time and snapshots.
-// long because it ties the clients, the faults and the oracles of one run together
 #pragma once
 
 #include "synod/base/detail/suspend_macros.inc"

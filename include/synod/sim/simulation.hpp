@@ -4,7 +4,6 @@
 // Everything that happens is an event of one queue or a process's own deadline, and every draw
 // comes from the seed: the same seed gives the same run, byte for byte, on every compiler. Faults
 // strike first; then the cluster is healed and must make progress.
-// long because every event of a run passes here
 #pragma once
 
 #include "synod/base/detail/suspend_macros.inc"

@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: BSL-1.0
 // A service whose nodes are replaced while it is called.
-// long because all cases share one fixture
 #include <algorithm>
 #include <atomic>
 #include <chrono>

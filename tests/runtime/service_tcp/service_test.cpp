@@ -341,6 +341,23 @@ TEST_CASE("an exception that leaves a callback in the thread of the service ends
   CHECK(said.find("of a callback") != std::string::npos);
 }
 
+TEST_CASE("a stop runs every callback and frees the log, and then passes on the first exception") {
+  boost::asio::io_context loop;
+  auto const disk = std::make_shared<failing_disk>(1);
+  service_options o = alone();
+  o.data.clear();
+  o.open_log = [&](log_opening const&, std::string&) { return any_log{disk}; };
+  bank one{loop, o};
+  int told = 0;
+  for (int i = 0; i < 3; ++i) {
+    one.submit(totals{},
+               [&](reply<sums> const&) { throw std::domain_error(std::to_string(++told)); });
+  }
+  CHECK_THROWS_WITH(one.stop(), "1");
+  CHECK(told == 3);
+  CHECK(disk.use_count() == 1);
+}
+
 TEST_CASE("a disk that fails ends the service, which says why") {
   auto const disk = std::make_shared<failing_disk>(1);
   service_options o = alone();

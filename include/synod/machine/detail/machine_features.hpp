@@ -43,6 +43,8 @@ struct machine_features {
 
 template <class Machine>
 concept agrees_on_versions = requires(Machine const& machine) { machine.has_agreed(); };
+template <class Machine>
+concept measures_its_snapshot = requires(Machine const& machine) { machine.saves_within(0); };
 
 template <class Machine>
 inline constexpr machine_features features_of_type{
@@ -51,12 +53,9 @@ inline constexpr machine_features features_of_type{
     .is_freezable = freezable<Machine>,
     .takes_context = applies_in_context<Machine>,
     .has_limits = lists_limits<Machine>,
-    .measures_itself = requires(Machine const& machine){machine.saves_within(0);
-}  // namespace synod::inline SYNOD_ABI::detail
-, .reads_once = reads_snapshot_once<Machine>,
-    .is_canonical = has_canonical_bytes<Machine> || agrees_on_versions<Machine>
-}
-;
+    .measures_itself = measures_its_snapshot<Machine>,
+    .reads_once = reads_snapshot_once<Machine>,
+    .is_canonical = has_canonical_bytes<Machine> || agrees_on_versions<Machine>};
 
 /// For `sessions`, those of the machine inside. A constant unless that one is type-erased.
 template <class Machine>

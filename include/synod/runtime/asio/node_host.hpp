@@ -7,6 +7,7 @@
 #include <atomic>
 #include <boost/asio/io_context.hpp>
 #include <cstdint>
+#include <exception>
 #include <functional>
 #include <memory>
 #include <string>
@@ -122,9 +123,9 @@ class node_host final : public loop_host {
   /// From any thread, until the node is closed: its storage or its database has made progress.
   void on_storage_progress() {
     if (is_progress_posted_.exchange(true)) return;
-    post_while_running([this] {
+    post_while_alive(loop_, weak_from_this(), [this] {
       is_progress_posted_ = false;
-      node_->on_storage_progress();
+      if (node_) node_->on_storage_progress();
     });
   }
   /// From any thread. The action is dropped if the node is closed by then.
@@ -171,11 +172,15 @@ class node_host final : public loop_host {
     node_->stop();
   }
   void close() override {
+    std::exception_ptr const thrown = node_->notify_callers();
     node_->close();
     // A failed node ends its calls before it reports, so it may be below a callback on the stack.
-    if (node_->failure() && failure().empty())
-      return post_to(loop_, [this, self = shared_from_this()] { release(); });
-    release();
+    if (node_->failure() && failure().empty()) {
+      post_to(loop_, [this, self = shared_from_this()] { release(); });
+    } else {
+      release();
+    }
+    if (thrown) std::rethrow_exception(thrown);
   }
   void release() noexcept {
     if (node_ && before_release) before_release();

@@ -173,6 +173,7 @@ class any_machine {
   /// does when it installs a snapshot.
   template <class Machine>
   Machine const& value() const noexcept {
+    static_assert(!detail::agrees_on_versions<Machine>, "value: name what `typed_machine` holds");
     if constexpr (queryable<Machine>) {
       return static_cast<byte_holder<Machine> const&>(*held_).value;
     } else {

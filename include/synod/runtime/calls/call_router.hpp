@@ -289,7 +289,6 @@ class basic_call_router {
     std::size_t calls = 0;
     std::size_t bytes = 0;
     for (auto const& [scope, each] : routes_) {
-      if (each->first_scope_ != scope) return "call_router: routes are keyed by their first scope";
       calls += each->share_.calls();
       bytes += each->share_.bytes();
     }

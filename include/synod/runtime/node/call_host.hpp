@@ -7,6 +7,7 @@
 #include <atomic>
 #include <cstddef>
 #include <cstdint>
+#include <exception>
 #include <functional>
 #include <future>
 #include <memory>
@@ -118,19 +119,19 @@ class call_host : public synod::detail::call_target {
   void close_inbox();
   /// After the connections are closed.
   void end_calls(runtime::maybe_error const& failure);
-  /// After the clock has stopped.
-  void deliver_last_outcomes();
+  /// After the clock has stopped. Runs every callback, and returns the first exception.
+  [[nodiscard]] std::exception_ptr deliver_last_outcomes();
 
   void add_call_metrics(load_metrics& to) const noexcept {
     to.call_latency.add(call_latency_);
     to.overload_rejections += router_.overload_rejections();
   }
   /// Between turns.
-  char const* broken_call_invariant() const noexcept {
+  char const* broken_call_invariant() const {
     if (rounds_ || is_in_caller_) return "calls: a turn has not ended";
     if (!is_stopped_ && calls_.waits() && !alarm_.is_set()) return "calls: they cannot time out";
     if (!when_settled_.empty() && calls_.is_settled()) return "calls: a change of nodes is done";
-    return nullptr;
+    return router_.broken_invariant();
   }
 
   runtime::outstanding_calls calls_;

@@ -7,6 +7,7 @@
 #include <algorithm>
 #include <chrono>
 #include <condition_variable>
+#include <exception>
 #include <mutex>
 #include "synod/machine/session_nodes.hpp"
 #include "synod/runtime/node/call_host.hpp"
@@ -134,8 +135,16 @@ SYNOD_INLINE void call_host::end_calls(runtime::maybe_error const& failure) {
   if (caller_ != nullptr) caller_->on_end(failure ? &*failure : nullptr);
 }
 
-SYNOD_INLINE void call_host::deliver_last_outcomes() {
-  while (router_.is_delivering() || !calls_.finished().empty()) tell();
+SYNOD_INLINE std::exception_ptr call_host::deliver_last_outcomes() {
+  std::exception_ptr first;
+  while (router_.is_delivering() || !calls_.finished().empty()) {
+    try {
+      tell();
+    } catch (...) {
+      if (!first) first = std::current_exception();
+    }
+  }
+  return first;
 }
 
 SYNOD_INLINE call_host::call_host(runtime::node_environment const& environment,

@@ -93,7 +93,7 @@ class durable_marks {
     known.current = peer.life;
   }
 
-  /// Understands the messages of Raft, Paxos and Zab, and ignores others.
+  /// Understands the messages of Raft, Paxos and Zab.
   template <class Message>
   void observe(node_id from, Message const& message) noexcept {
     bool const acknowledges = message.type == raft::message_type::append_reply && message.yes;

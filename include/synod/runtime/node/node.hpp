@@ -5,6 +5,7 @@
 #include "synod/base/detail/suspend_macros.inc"
 
 #include <cstdint>
+#include <exception>
 #include <functional>
 #include <string>
 
@@ -30,7 +31,7 @@ class certificate_source {
   ~certificate_source() = default;
 };
 
-/// All are null for plain connections, and otherwise outlive the node.
+/// `peers` is null without TLS, and the others may be. They outlive the node.
 struct link_security {
   adapters::encryption* peers = nullptr;
   adapters::encryption* clients = nullptr;
@@ -70,7 +71,11 @@ class node {
   virtual void send_now() {}
   /// Ends all calls and closes all connections.
   virtual void stop() = 0;
-  /// After `stop`, and after the clock has stopped: makes the last writes, which may take long.
+  /// After `stop`, and after the clock has stopped: runs the callbacks that are left. Returns the
+  /// first exception that one of them threw.
+  virtual std::exception_ptr notify_callers() { return nullptr; }
+  /// The last step, also after a failed start: makes the last writes, which may take long. Runs no
+  /// callback, and may be repeated.
   virtual void close() {}
   /// Call it when the storage's or the database's thread has reported progress.
   virtual void on_storage_progress() = 0;

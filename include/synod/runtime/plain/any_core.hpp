@@ -160,9 +160,9 @@ class any_core {
     return raft::chunk_in(m);
   }
 
-  friend bool operator==(any_core const& a, any_core const& b) noexcept {
-    return a.held_ && b.held_ ? *a.s_ == *b.s_ && a.fingerprint() == b.fingerprint()
-                              : a.held_ == b.held_;
+  bool operator==(any_core const& other) const noexcept {
+    return held_ && other.held_ ? *s_ == *other.s_ && fingerprint() == other.fingerprint()
+                                : held_ == other.held_;
   }
 
  private:

@@ -35,7 +35,7 @@ struct member_record {
   bool is_meant_by(log_position configuration) const noexcept {
     return configuration.index >= since.index && configuration.ballot >= since.ballot;
   }
-  friend bool operator==(member_record const&, member_record const&) = default;
+  bool operator==(member_record const&) const = default;
 };
 
 struct member_table {
@@ -64,7 +64,7 @@ struct member_table {
   bool is_newer_than(member_table const& other) const noexcept {
     return std::tie(term, version) > std::tie(other.term, other.version);
   }
-  friend bool operator==(member_table const&, member_table const&) = default;
+  bool operator==(member_table const&) const = default;
 };
 
 /// A connected node that asks for its ID.

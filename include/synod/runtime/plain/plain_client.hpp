@@ -4,6 +4,7 @@
 
 #include "synod/base/detail/suspend_macros.inc"
 
+#include <exception>
 #include <optional>
 #include <span>
 #include <utility>
@@ -37,7 +38,9 @@ class plain_client final : public adapters::call_host {
     connection_.stop();
     end_calls({});
   }
-  void close() { deliver_last_outcomes(); }
+  void close() {
+    if (std::exception_ptr const thrown = deliver_last_outcomes()) std::rethrow_exception(thrown);
+  }
 
  private:
   service_client::setup with_turns(service_client::setup setup) {

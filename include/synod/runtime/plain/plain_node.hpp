@@ -7,6 +7,7 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <exception>
 #include <functional>
 #include <memory>
 #include <optional>
@@ -112,10 +113,10 @@ class plain_node final : public plain_node_base, private turn_trigger {
     publish_stop();
     end_calls(failure_);
   }
+  std::exception_ptr notify_callers() override { return deliver_last_outcomes(); }
   /// After the snapshot, the next start has less to do, and may be of a program that has retired
   /// calls in the log.
   void close() override {
-    deliver_last_outcomes();
     if (is_stopped() && !failure_ && adapters::detail::is_directory(settings_.data) &&
         group_.take_snapshot())
       peers_.reports().info("shutting down: writing a snapshot");
@@ -135,9 +136,10 @@ class plain_node final : public plain_node_base, private turn_trigger {
   }
   detail::status_report status() const override { return status_.tables(); }
   char const* broken_invariant() const override {
-    if (!peers_.is_open()) return poll_.is_set() ? "node: it polls after its stop" : nullptr;
-    if (!group_.is_running() && !failure_) return "node: it hides that its replica has stopped";
-    if (group_.is_running() && !poll_.is_set()) return "node: nothing will poll its replica";
+    if (!peers_.is_open() && poll_.is_set()) return "node: it polls after its stop";
+    if (peers_.is_open() && !group_.is_running() && !failure_)
+      return "node: it hides that its replica has stopped";
+    if (takes_turns() && !poll_.is_set()) return "node: nothing will poll its replica";
     if (ready_to_stop_ && !group_.hands_over()) return "node: its stop waits for no transfer";
     for (char const* const broken : {broken_call_invariant(), group_.broken_invariant(),
                                      peers_.broken_invariant(), requests_.broken_invariant()}) {

@@ -36,7 +36,7 @@ struct quorum_summary {
            std::adjacent_find(voters.begin(), voters.end(),
                               [](node_id a, node_id b) { return !(a < b); }) == voters.end();
   }
-  friend bool operator==(quorum_summary const&, quorum_summary const&) = default;
+  bool operator==(quorum_summary const&) const = default;
 };
 
 /// A node's own rule; by default the majority.

@@ -4,6 +4,7 @@
 
 #include "synod/base/detail/suspend_macros.inc"
 
+#include <exception>
 #include <functional>
 #include <memory>
 #include <span>
@@ -22,7 +23,8 @@
 
 namespace synod::inline SYNOD_ABI::detail::node_sim {
 
-/// Fails the run if a turn breaks an invariant. Destroying it without `stop` is a crash.
+/// Fails the run if a turn or the stop breaks an invariant. Destroying it without `stop` is a
+/// crash.
 class plain_process {
  public:
   struct program {
@@ -35,7 +37,7 @@ class plain_process {
   plain_process(simulated_driver& host, runtime::node_settings settings, program runs,
                 std::function<any_log(log_opening const&)> const& open_log,
                 std::function<void(service_error const&)> on_failure)
-      : host_(host), clock_(host.alarms()), events_(host) {
+      : id_(settings.id), host_(host), clock_(host.alarms()), events_(host) {
     runtime::plain_state initial = runtime::initial_state(settings, std::move(runs.initial));
     any_log log = open_log({settings.cluster, settings.self, 0, [this] { on_progress(); }});
     runtime::plain_environment environment{
@@ -44,7 +46,7 @@ class plain_process {
                  .on_failure = std::move(on_failure),
                  .post = [this](std::function<void()> task) { events_.soon(std::move(task)); }},
         .workers = workers(),
-        .after_turn = [this, id = settings.id] { check_invariants(id); }};
+        .after_turn = [this] { check_invariants(); }};
     node_ = runtime::make_plain_node(std::move(environment), std::move(settings),
                                      {runs.core, runs.calls, std::move(initial), std::move(log)});
     node_->start();
@@ -67,6 +69,8 @@ class plain_process {
   void stop() {
     node_->stop();
     clock_.stop_timers();
+    if (std::exception_ptr const thrown = node_->notify_callers()) std::rethrow_exception(thrown);
+    check_invariants();
     node_->close();
   }
 
@@ -89,11 +93,12 @@ class plain_process {
   void on_progress() {
     if (node_) node_->on_storage_progress();
   }
-  void check_invariants(std::uint64_t id) const {
+  void check_invariants() const {
     if (char const* const broken = node_->broken_invariant())
-      host_.sim().fail("invariant of node " + std::to_string(id) + ": " + broken);
+      host_.sim().fail("invariant of node " + std::to_string(id_) + ": " + broken);
   }
 
+  std::uint64_t id_;
   simulated_driver& host_;
   alarm_scheduler clock_;
   host_events events_;

@@ -29,6 +29,7 @@
 namespace synod::inline SYNOD_ABI::runtime::sharding {
 
 /// Create it with `make_shared`. After `stop` it no longer uses `links`, and may outlive them.
+/// Without `stop`, the waiters of keyed calls in flight leak.
 class shard_router final : public shard_calls, public std::enable_shared_from_this<shard_router> {
  public:
   shard_router(runtime::alarm_queue& node, detail::scheduler& timers, router_links& links,
