@@ -46,9 +46,10 @@ class leadership_yield {
   template <class Replica>
   static bool hand_over(Replica& node, instant now) noexcept {
     // A voter that is being replaced comes last.
-    for (bool const may_retire : {false, SYNOD_MUTANT(yields_to_no_retiring_voter, true, false)}) {
+    for (bool const may_retire : {false, true}) {
       for (group_member const& one : node.core().members().who.members) {
-        if (!one.incoming || (one.retiring && !may_retire) ||
+        if (!one.incoming ||
+            (one.retiring && SYNOD_MUTANT(yields_to_no_retiring_voter, !may_retire, true)) ||
             one.node == node.core().leadership().leader || !node.core().keeps_up(one.node, now))
           continue;
         node.transfer_leadership(one.node, now);

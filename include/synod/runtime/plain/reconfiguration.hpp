@@ -263,9 +263,7 @@ class reconfiguration {
   /// An open link may lead to the ID's previous holder, so only a new handshake shows the disk.
   void admit(node_id node) {
     if (table_ != nullptr && table_->find(node) != nullptr) return;
-    bool const has_same_disk =
-        transport_.is_connected(node) && SYNOD_MUTANT(stale_links_keep_disks, false, true);
-    if (!note_arrival(log_, node, has_same_disk)) return;
+    if (!note_arrival(log_, node, false)) return;
     transport_.forget_life(node);
     transport_.reconnect(node);
   }

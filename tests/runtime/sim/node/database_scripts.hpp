@@ -157,7 +157,6 @@ class database_scripts : public script_base {
   static constexpr std::size_t all[] = {1, 2, 3};
 
   node_sim::chain_database& files(std::size_t id) { return group_.slots[id].disk->database; }
-  node_sim::file_disk& store(std::size_t id) { return *group_.slots[id].disk->store; }
   void stall(std::size_t id, duration span) {
     hosts_[id].background.database_stalls_until = sim_.now() + span;
   }

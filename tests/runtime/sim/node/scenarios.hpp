@@ -30,7 +30,10 @@ class scripted_group : public script_base {
   void recover_partial_log() {
     if (!rejoin_with_first_entry()) return;
     sim_.run_for(seconds(1));
-    kill(1);
+    // A node has this note if it joined before its cluster's log had a member table.
+    store(1).opened().put_note(runtime::joined_at_note,
+                               "1000 " + std::to_string(running(2).view().role.ballot.value));
+    group_.stop(1, node_sim::ending::orderly);
     kill(2);
     if (node_sim::recover_by_force(sim_, *group_.slots[1].disk, "h:101").code != errc::ok)
       return sim_.fail("recovery failed");
@@ -254,6 +257,31 @@ class scripted_group : public script_base {
     sim_.run_for(seconds(5));
     if (leads(obsolete) || leads(reused)) sim_.fail("an obsolete configuration elects a leader");
   }
+  /// Only the deposed leader has the entry that removes an initial member. Its successor reaches no
+  /// other node, and so cannot repeat that entry.
+  void truncate_removal() {
+    std::size_t const leader = bootstrap({1, 2, 3, 4});
+    std::size_t const leaving = leader % 4 + 1;
+    group_.slots[leaving].may_be_removed = true;
+    running(leader).amend_nodes({}, {leaving});
+    await("the removal", [&] { return !has_member(leader, leaving); });
+    sim_.run_for(duration{1});
+    for (std::size_t id = 1; id <= 4; ++id) cut(leader, id);
+    std::size_t successor = leader;
+    await("a successor", [&] {
+      successor = successor % 4 + 1;
+      return successor != leader && leads(successor);
+    });
+    net_.heal();
+    for (std::size_t id = 1; id <= 4; ++id) {
+      if (id != leader) cut(successor, id);
+      if (id != successor) cut(leader, id);
+    }
+    sim_.run_for(seconds(1));
+    if (has_member(leader, leaving) &&
+        !runtime::noted_incarnation(store(leader).opened(), {leaving}))
+      sim_.fail("a truncated removal forgets a member's disk");
+  }
   /// Only the deposed leader has the entry that adds node 4. It must still reject a second disk.
   void wipe_during_truncated_join() {
     std::size_t const leader = bootstrap({1, 2, 3});
@@ -348,6 +376,7 @@ inline constexpr node_scenario node_scenarios[] = {
      run_script<scripted_group, &scripted_group::reuse_id_beside_obsolete_candidate<1, 3>>},
     {"reused ID beside an obsolete candidate with a lower one",
      run_script<scripted_group, &scripted_group::reuse_id_beside_obsolete_candidate<2, 1>>},
+    {"truncated removal", run_script<scripted_group, &scripted_group::truncate_removal>},
     {"wipe during a truncated join",
      run_script<scripted_group, &scripted_group::wipe_during_truncated_join>},
     {"forced recovery of a partial log",

@@ -77,6 +77,7 @@ class script_base {
     group_.start(id);
   }
   node_sim::running_service& running(std::size_t id) { return *group_.slots[id].run->service; }
+  node_sim::file_disk& store(std::size_t id) { return *group_.slots[id].disk->store; }
   bool leads(std::size_t id) { return group_.slots[id].is_up() && running(id).view().role.leads; }
   bool has_member(std::size_t at, std::size_t id) {
     if (!group_.slots[at].is_up()) return false;
