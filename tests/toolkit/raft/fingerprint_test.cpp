@@ -58,15 +58,25 @@ state sounding_out() {
   return g.see(1);
 }
 
+struct anything {
+  template <class T>
+  operator T() const;  // NOLINT(google-explicit-constructor)
+};
+template <class... More>
+constexpr bool state_takes = requires(state s, raft::common_state<max_group_size> common) {
+  state{common, s.quorums, s.votes, More{}...};
+};
+
 }  // namespace
 
 TEST_CASE("these are all the members of the state") {
   // A new one does not compile here, and then wants its place below.
   auto const [options, random, writes, term, vote, term_write, log, on_disk, in_force, all_vote,
-              place_of_self, quorums, role, has_restarted, quick_elections,
-              transfer_heartbeats_left, chose_successor, has_follower_reads, leader, commit,
-              randomized_election_timeout, deadline, incoming, votes, term_start, peers,
-              last_contact, successor, reads] = leading();
+              place_of_self, role, has_restarted, quick_elections, transfer_heartbeats_left,
+              chose_successor, has_follower_reads, leader, commit, randomized_election_timeout,
+              deadline, incoming, term_start, peers, last_contact, successor, reads] =
+      raft::common_state<max_group_size>(leading());
+  static_assert(state_takes<> && !state_takes<anything>);  // only `quorums` and `votes` follow
   CHECK(options.self == node_id{1});
   CHECK(peers.size() == max_group_size);
 }
