@@ -270,6 +270,13 @@ class basic_call_router {
     if (!has_submitted() && std::exchange(taken_.unadmitted_bytes, 0) > limits_.max_waiting_bytes)
       taken_.calls = {};
   }
+  /// Calls `each(call)` for all that `take_submitted` has not taken, when no thread submits any
+  /// more.
+  void drop_submitted(auto const& each) {
+    for (auto* const calls : {&taken_.calls, &inbox_.calls}) {
+      for (; !calls->empty(); calls->pop()) each(calls->front().call);
+    }
+  }
 
   bool is_delivering() const noexcept { return !delivering_.empty(); }
   /// Calls `each(finished_call, response)`, which may throw or deliver in turn. Calls that finish

@@ -29,7 +29,6 @@
 namespace synod::inline SYNOD_ABI::runtime::sharding {
 
 /// Create it with `make_shared`. After `stop` it no longer uses `links`, and may outlive them.
-/// Without `stop`, the waiters of keyed calls in flight leak.
 class shard_router final : public shard_calls, public std::enable_shared_from_this<shard_router> {
  public:
   shard_router(runtime::alarm_queue& node, detail::scheduler& timers, router_links& links,
@@ -45,6 +44,15 @@ class shard_router final : public shard_calls, public std::enable_shared_from_th
                 }),
         random_(node.driver().random_bits()),
         turn_(node, [this] { turn(); }) {}
+  /// Without `stop`, as in a simulated crash, it drops the calls and runs no handler.
+  ~shard_router() {
+    if (std::exchange(is_stopped_, true)) return;
+    auto const drop = [](outstanding_call const& call) { delete keyed_waiter_of(call); };
+    router_.drop_submitted(drop);
+    router_.end_calls();
+    while (router_.is_delivering() || !ended_.empty())
+      router_.deliver(ended_, [&](finished_call const& ended, byte_view) { drop(ended.what); });
+  }
 
   detail::scheduler& clock() override { return clock_; }
   std::uint32_t shards() const override { return shards_; }
@@ -402,7 +410,7 @@ class shard_router final : public shard_calls, public std::enable_shared_from_th
 
   void finish(outstanding_call const& call, call_status status, byte_view response) {
     ended_.push(response, call, status);
-    turn_.set({});
+    if (!is_stopped_) turn_.set({});
   }
   void deliver() {
     std::vector<std::byte> response;  // a handler may deliver in turn
