@@ -74,7 +74,7 @@ TEST_CASE("a service whose core cannot change its members serves, and stops with
 }
 
 TEST_CASE("a quorum rule is never asked about more voters than its options allow", "[service]") {
-  std::string peers = "1=127.0.0.1:0";
+  std::string peers = "1=127.0.0.1:" + std::to_string(test::free_port());
   for (int id = 2; id <= 8; ++id)
     peers += "," + std::to_string(id) + "=127.0.0.1:" + std::to_string(test::free_port());
   std::string why;
@@ -84,6 +84,7 @@ TEST_CASE("a quorum rule is never asked about more voters than its options allow
   } catch (service_error const& failure) {
     why = failure.what();
   }
+  CAPTURE(why);
   CHECK(why.find("max_members") != std::string::npos);
   CHECK(first_counts_twice::most_voters <= max_group_size);
 }
