@@ -48,6 +48,16 @@ extern template started_host<adapters::service_node> start_service<>(boost::asio
 }  // namespace runtime
 #endif
 
+namespace detail {
+template <class Core>
+struct core_report {
+  static_assert(runtime::widened<Core>::is_known_core,
+                "service: the core must be a Raft, Paxos or Zab core");
+  static_assert(runtime::widened<Core>::has_own_messages,
+                "service: nodes exchange synod's own messages; remove option::message");
+};
+}  // namespace detail
+
 template <class Machine>
 class database_opener;  // disk_machine.hpp
 
@@ -121,6 +131,7 @@ class basic_service : private runtime::running_host<adapters::service_node> {
 template <class Machine, class Core = raft::core<raft_on_any_log>>
 class service : public basic_service, public replicated<Machine> {
   static_assert(sizeof(detail::service_report<Machine>) != 0);
+  static_assert(sizeof(detail::core_report<Core>) != 0);
 
  public:
   /// Runs in a thread of its own. `initial` only bootstraps a new cluster. Throws `service_error`.
@@ -182,6 +193,7 @@ class service : public basic_service, public replicated<Machine> {
 template <queryable Machine, class Core>
 class service<Machine, Core> : public basic_service, public replicated<byte_machine> {
   static_assert(sizeof(typename detail::byte_machine_finding<Machine>::report) != 0);
+  static_assert(sizeof(detail::core_report<Core>) != 0);
 
  public:
   explicit service(service_options const& options, Machine initial = {},

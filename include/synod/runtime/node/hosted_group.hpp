@@ -177,8 +177,8 @@ class hosted_group {
   /// For reports. The log does not record idle time, so this adds the local time that has passed
   /// since the replicated time last moved.
   instant estimated_time(instant now) const noexcept {
-    return time_moved_at_ ? last_time_ + (std::max(now, *time_moved_at_) - *time_moved_at_)
-                          : replica_->machine().now();
+    if (!last_time_) return replica_->machine().now();
+    return last_time_->replicated + (std::max(now, last_time_->local) - last_time_->local);
   }
   /// Such a replica is not promoted, and leads only until another can.
   bool is_lagging() const noexcept {
@@ -294,10 +294,8 @@ class hosted_group {
   /// At the end of each turn in which the replica was used.
   void settle(instant now, std::uint64_t spare_disk) noexcept { settle(now, now, spare_disk); }
   void settle(instant now, instant core_time, std::uint64_t spare_disk) noexcept {
-    if (instant const time = replica_->machine().now(); time != last_time_ || !time_moved_at_) {
-      last_time_ = time;
-      time_moved_at_ = now;
-    }
+    instant const time = replica_->machine().now();
+    if (!last_time_ || last_time_->replicated != time) last_time_ = time_change{time, now};
     catch_up_.set_spare_disk(spare_disk);
     catch_up_.turn(*replica_, SYNOD_MUTANT(sleep_hides_lag, now, core_time), core_time);
     if (is_lagging()) {
@@ -369,6 +367,12 @@ class hosted_group {
   catch_up_watch catch_up_;
 
  private:
+  /// The replicated time, and the local time at which it took that value.
+  struct time_change {
+    instant replicated;
+    instant local;
+  };
+
   class worker_target final : public snapshot_target<Machine> {
    public:
     explicit worker_target(Self& group) noexcept : group_(group) {}
@@ -466,8 +470,7 @@ class hosted_group {
   group_id id_;
   synod::detail::machine_features features_;  // of the replica's machine, also during its recovery
   bool withholds_response_ = false;           // to the entry that was applied last
-  instant last_time_;                         // replicated
-  std::optional<instant> time_moved_at_;      // local
+  std::optional<time_change> last_time_;
   std::uint64_t max_held_bytes_ = 0;
   std::size_t response_bytes_ = 0;
   synod::detail::received_prefix partial_snapshot_;  // at startup

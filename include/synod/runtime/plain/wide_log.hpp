@@ -56,15 +56,14 @@ struct wide_options : Config {
   using messages = raft::basic_own_messages<member_capacity>;
 };
 
-/// The core that a service runs for a user's `Core`.
+/// The core that a service runs for a user's `Core`. For a wrong one it is the default core, so
+/// that the service's assertion is the only error.
 template <class Core>
-struct widened {
-  static_assert(sizeof(Core) == 0, "service: the core must be a Raft, Paxos or Zab core");
-};
+struct widened;
 template <class Config>
 struct widened<raft::core<Config>> {
-  static_assert(raft::is_message<typename Config::messages::message>,
-                "service: nodes exchange synod's own messages; remove option::message");
+  static constexpr bool is_known_core = true;
+  static constexpr bool has_own_messages = raft::is_message<typename Config::messages::message>;
 
   using config = Config;
   using type = raft::core<wide_options<Config>>;
@@ -72,6 +71,10 @@ struct widened<raft::core<Config>> {
   static constexpr std::size_t max_members = std::same_as<typename Config::quorum, majority>
                                                  ? largest_group_size
                                                  : member_capacity_of<Config>;
+};
+template <class Core>
+struct widened : widened<raft::core<raft::with<option::storage<any_log>>>> {
+  static constexpr bool is_known_core = false;
 };
 
 }  // namespace synod::inline SYNOD_ABI::runtime

@@ -35,7 +35,7 @@ class memory_device : public log_device {
     if (batch.frames.size() <= 4096)
       buffer = std::exchange(batch.frames, std::vector(batch.frames));
     unsynced_.push_back(std::move(batch));
-    batch.frames = std::move(buffer);
+    batch.frames = std::move(buffer);  // NOLINT(bugprone-use-after-move): an assignment
   }
   void flush(instant now) override {
     flushed_ = durable_ + unsynced_.size();
