@@ -12,6 +12,7 @@
 #include "synod/runtime/node/cluster_history.hpp"
 #include "synod/runtime/node/memory_plan.hpp"
 #include "synod/runtime/node/node_notes.hpp"
+#include "synod/runtime/plain/join_barrier.hpp"
 #include "synod/runtime/plain/plain_group.hpp"
 #include "synod/runtime/plain/stored_plan.hpp"
 
