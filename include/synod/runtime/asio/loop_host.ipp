@@ -16,7 +16,12 @@ SYNOD_INLINE loop_host::loop_host(boost::asio::io_context& loop,
 SYNOD_INLINE void loop_host::stop() {
   if (std::exchange(is_stopped_, true)) return;
   end();
-  scheduler_->stop();
+  try {
+    scheduler_->stop();
+  } catch (...) {  // from a user's callback; the callers that wait are still told
+    close();
+    throw;
+  }
   close();
 }
 

@@ -28,6 +28,16 @@
 #include "synod/service/detail/erased_machine.hpp"
 #include "synod/service/detail/status_report.hpp"
 
+namespace synod::inline SYNOD_ABI::detail {
+
+/// Such a machine works on bytes, but its nodes must agree on versions.
+template <class Machine>
+inline constexpr bool is_typed_wrapper = false;
+template <class Machine>
+inline constexpr bool is_typed_wrapper<typed_machine<Machine>> = true;
+
+}  // namespace synod::inline SYNOD_ABI::detail
+
 namespace synod::inline SYNOD_ABI::runtime {
 
 class disk_state;
@@ -173,7 +183,7 @@ class any_machine {
   /// does when it installs a snapshot.
   template <class Machine>
   Machine const& value() const noexcept {
-    static_assert(!detail::agrees_on_versions<Machine>, "value: name what `typed_machine` holds");
+    static_assert(!detail::is_typed_wrapper<Machine>, "value: name what `typed_machine` holds");
     if constexpr (queryable<Machine>) {
       return static_cast<byte_holder<Machine> const&>(*held_).value;
     } else {
@@ -476,12 +486,6 @@ struct any_machine::byte_holder final : byte_base {
 }  // namespace synod::inline SYNOD_ABI::runtime
 
 namespace synod::inline SYNOD_ABI::detail {
-
-/// Such a machine works on bytes, but its nodes must agree on versions.
-template <class Machine>
-inline constexpr bool is_typed_wrapper = false;
-template <class Machine>
-inline constexpr bool is_typed_wrapper<typed_machine<Machine>> = true;
 
 /// Accepts every machine that a `service` does.
 template <class Machine>
