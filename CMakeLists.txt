@@ -47,12 +47,6 @@ function(synod_development_option name what package)
 endfunction()
 
 include(cmake/synod-headers.cmake)
-list(APPEND SYNOD_CONSUL_HEADERS ${SYNOD_HTTP_HEADERS})
-list(APPEND SYNOD_KUBERNETES_HEADERS ${SYNOD_HTTP_HEADERS})
-foreach(part SYNOD SYNOD_RANGES SYNOD_ROCKSDB SYNOD_ASIO SYNOD_TLS SYNOD_ETCD SYNOD_REDIS
-    SYNOD_ZOOKEEPER SYNOD_CONSUL SYNOD_KUBERNETES)
-  list(TRANSFORM ${part}_HEADERS PREPEND include/)
-endforeach()
 
 # What is found here must be visible to whoever adds this directory. A component is on where its
 # parts are there, unless SYNOD_WITH_<COMPONENT> says otherwise.
@@ -106,6 +100,11 @@ if(SYNOD_MISSING)
   list(REMOVE_DUPLICATES SYNOD_MISSING)
   list(JOIN SYNOD_MISSING ", " SYNOD_MISSING)
   message(FATAL_ERROR "synod needs: ${SYNOD_MISSING}. On Debian, `./dev setup` installs all of it.")
+endif()
+
+if(SYNOD_BUILD_TESTS)
+  option(SYNOD_TESTS_MUTANTS "Tests of some modules once more under known wrong rules" OFF)
+  include(tests/mutants/mutants.cmake)
 endif()
 
 # synod::algorithms: rings, quorums, cores, load balancing and resilience. Its headers are among those of synod::synod.

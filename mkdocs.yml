@@ -9,120 +9,67 @@ nav:
   - Start:
       - index.md
       - installation.md
-      - getting-started.md
-      - architecture.md
-      - guarantees.md
       - comparisons.md
       - platforms.md
-      - compile-time.md
-  - Build services:
+      - headers.md
+  - Toolkit:
+      - rings.md
+      - placements.md
+      - quorums.md
+      - custom-policies.md
+      - replica.md
+      - without-a-log.md
+      - load-balancing.md
+      - resilience.md
+  - Services:
+      - getting-started.md
       - state-machines.md
       - service.md
       - calls.md
       - simulation.md
+      - upgrading.md
       - leases.md
-      - recipes.md
       - disk-machines.md
-      - disk-adoption.md
-      - protocols.md
-      - Shards:
-          - sharding.md
-          - sharded-transactions.md
-      - Your own host:
-          - replica.md
-          - byte-machines.md
-          - bare-core.md
-          - custom-policies.md
-  - Coordinate:
+      - sharding.md
+  - Coordination:
       - coordination.md
       - locks.md
       - store.md
       - queues.md
-      - Servers for Redis and etcd clients:
-          - server.md
-          - server-transactions.md
-          - etcd-server.md
-      - On other systems:
-          - backends.md
-          - backend-etcd.md
-          - backend-redis.md
-          - backend-zookeeper.md
-          - backend-consul.md
-          - backend-kubernetes.md
-          - custom-backends.md
-  - Algorithms:
-      - rings.md
-      - placements.md
-      - ring-layouts.md
-      - quorums.md
-      - without-a-log.md
-      - load-balancing.md
-      - resilience.md
+      - backends.md
+      - custom-backends.md
+  - Programs:
+      - server.md
+      - etcd-server.md
       - proxy.md
-  - Operate:
-      - deployment.md
       - synodctl.md
+      - tools.md
+  - Operation:
+      - deployment.md
       - operations.md
       - sharding-operations.md
       - backups.md
-      - upgrading.md
       - monitoring.md
-      - server-process.md
-      - Security:
-          - access.md
-          - tls.md
-          - permissions.md
-      - Capacity:
-          - memory.md
-          - limits.md
-          - overload.md
-      - Failures:
-          - data-safety.md
-          - divergence.md
-          - poison-commands.md
-          - sharded-recovery.md
+      - security.md
+      - capacity.md
+      - data-safety.md
+      - sharded-recovery.md
   - Reference:
-      - glossary.md
       - options.md
-      - hooks.md
       - errors.md
-      - tools.md
+      - hooks.md
+      - contract.md
+      - reflection.md
+      - stored-formats.md
+      - log-stores.md
       - compatibility.md
+      - glossary.md
+      - benchmarks.md
+      - cluster-benchmark.md
       - API by module: reference:index.html
-      - Interfaces and formats:
-          - contract.md
-          - reflection.md
-          - stored-formats.md
-          - log-stores.md
-          - adapters-asio.md
-      - Performance:
-          - benchmarks.md
-          - algorithm-benchmarks.md
-          - cluster-benchmark.md
   - Internals:
-      - request-path.md
-      - consensus-implementation.md
-      - ring-implementation.md
-      - testing.md
+      - internals.md
       - contributing.md
-      - Design decisions:
-          - decisions/0021-a-frozen-view-shares-table-segments.md
-          - decisions/0025-disks-identify-a-new-cluster.md
-          - decisions/0026-a-participant-decides-a-transaction.md
-          - decisions/0027-definitions-are-separate-files.md
-          - decisions/0028-history-includes-its-start.md
-          - decisions/0030-shards-log-one-version-for-all-nodes.md
-          - decisions/0031-one-node.md
-          - decisions/0032-generations-in-the-log.md
-          - decisions/0033-waits-are-bounded-in-time.md
-          - decisions/0034-the-database-is-the-snapshot.md
-          - decisions/0035-operators-need-no-types.md
-          - decisions/0036-leases-of-other-systems.md
-          - decisions/0037-calls-are-whole-and-types-exact.md
-          - decisions/0038-including-synod-changes-nothing.md
-          - decisions/0039-memory-is-divided-up-front.md
-          - decisions/0040-the-loop-replays-the-database.md
-          - decisions/0041-one-recovery-plan.md
 
 theme:
   name: material
@@ -150,44 +97,34 @@ extra:
   reference:
     errors.md: [result, error, errc, call_status, service_error, failure_kind, contract_violation, set_contract_handler]
     rings.md: [hash_ring, basic_hash_ring, numbered_hash_ring, plan, ring_share, spread, typed_ring, hash_members]
-    placements.md: [placement, rendezvous, jump, jump_back, anchor, maglev, thinned_ring, token_ring, movement, totals, bounded_loads, shared_loads, load_factor, load_place]
-    ring-layouts.md: [ketama_ring, twemproxy_ring, nginx_ring, envoy_ring, envoy_maglev, static_ring]
+    placements.md: [placement, rendezvous, jump, jump_back, anchor, maglev, thinned_ring, token_ring, movement, totals, bounded_loads, shared_loads, load_factor, load_place, ketama_ring, twemproxy_ring, nginx_ring, envoy_ring, envoy_maglev, static_ring]
     load-balancing.md: [load_balancer, hash_balancer, balancer, balancing_policy, call_permit, least_request, peak_ewma, aperture]
     quorums.md: [quorum_system, majority, tally, typed_tally, electorate, value_tally, tally_of, plurality, commit_index, membership, find_load, quorum_node, choose, quorum_expression, must_intersect, intersects]
     resilience.md: [resilient, circuit_breaker, retry_policy, retry_budget, hedging_policy, call_permit, adapters::async_call]
-    byte-machines.md: [state_machine, machine::sessions, machine::session_client, machine::kv, machine::counter]
-    tls.md: [tls, service_options, client_options]
+    security.md: [tls, service_options, client_options]
     service.md: [service, basic_service, service_options, service_tuning]
     calls.md: [replicated, reply, ordered, client, client_options]
     state-machines.md: [calls, context, part, cow_map, local_cluster]
-    disk-machines.md: [disk_machine, disk_view, open_database, check_disk_machine]
-    disk-adoption.md: [adopt_database, migration_step]
+    disk-machines.md: [disk_machine, disk_view, open_database, check_disk_machine, adopt_database, migration_step]
     leases.md: [lease, leased, lease_table, with_leases, fallible]
     coordination.md: [coordination::machine, coordination::machine_with, coordination::atomic, call_options, cancellation]
     locks.md: [coordination::mutex, coordination::shared_mutex, coordination::semaphore, coordination::lock_guard, coordination::fence, coordination::election, coordination::counter, coordination::registry]
     store.md: [coordination::store, coordination::transaction, coordination::watcher, coordination::store_machine, coordination::sharded_store]
     synodctl.md: [admin, service_status, coordination::admin, coordination::claim_info]
     queues.md: [coordination::queue, coordination::producer, coordination::consumer, coordination::topic_settings, coordination::retry_backoff, coordination::dead_letter_info, coordination::queue_machine]
-    backend-etcd.md: [etcd_client, etcd_options]
-    backend-redis.md: [redis_client, redis_options, redis_sentinel, backend_tls]
-    backend-zookeeper.md: [zookeeper_client, zookeeper_options]
-    backend-consul.md: [consul_client, consul_options]
-    backend-kubernetes.md: [kubernetes_client, kubernetes_options]
+    backends.md: [etcd_client, etcd_options, redis_client, redis_options, redis_sentinel, backend_tls, zookeeper_client, zookeeper_options, consul_client, consul_options, kubernetes_client, kubernetes_options]
     custom-backends.md: [backends::connection, backends::test_server, coordination::instance_feed]
-    sharding.md: [sharded, sharded_service, sharded_client, sharded_cluster, sharded_options]
-    sharded-transactions.md: [sharded, transaction, keyed_call, transaction_limits]
+    sharding.md: [sharded, sharded_service, sharded_client, sharded_cluster, sharded_options, transaction, keyed_call, transaction_limits]
     sharding-operations.md: [shard_admin, cluster_status]
     monitoring.md: [service_metrics, sharded_metrics, load_metrics]
-    replica.md: [replica, replica_options, answer, outcome, replica_counters, turn_budget]
+    replica.md: [replica, replica_options, answer, outcome, replica_counters, turn_budget, state_machine, machine::sessions, machine::session_client, machine::kv, machine::counter, adapters::asio_transport, adapters::peer_options, adapters::peer_identity]
     reflection.md: [encode, decode, encode_frame, decode_frame, to_text, fingerprint, relabel]
     log-stores.md: [adapters::file_log, adapters::file_log_options, adapters::rocksdb_log, adapters::rocksdb_options]
-    adapters-asio.md: [adapters::asio_transport, adapters::peer_options, adapters::peer_identity]
-    simulation.md: [simulate, simulated, check_linearizability, kv_model, register_model, explain]
-    testing.md: [sim, sim_setup, sim_report, replica_model, quiet_model]
+    simulation.md: [simulate, simulated, check_linearizability, kv_model, register_model, explain, sim, sim_setup, sim_report, replica_model, quiet_model]
     contract.md: [protocol, log_protocol, sealed, durable, log_store, memory_log]
     custom-policies.md: [check_storage, storage_report, storage_check_options, log_table, indexed_log]
     without-a-log.md: [caspaxos::replicated_register, caspaxos::core, record_store, reply, election::node, election::ballot_leader, leadership, adapters::file_record, paxos::acceptor, paxos::proposer, paxos::learner, paxos::single_decree]
-    consensus-implementation.md: [raft::core, raft::with, raft::options]
+    internals.md: [raft::core, raft::with, raft::options]
 
 hooks: [docs/.site/hooks.py]
 plugins:

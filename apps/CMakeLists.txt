@@ -35,7 +35,7 @@ if(NOT SYNOD_MISSING_tools)
   target_link_libraries(synod-tool-parts PUBLIC synod::synod CLI11::CLI11 nlohmann_json::nlohmann_json)
   target_include_directories(synod-tool-parts PUBLIC "${PROJECT_SOURCE_DIR}")
   # Mutants change the inline namespace, so all parts of a program must agree with the compiled library.
-  target_compile_definitions(synod-tool-parts PUBLIC $<$<BOOL:${SYNOD_TESTS_MUTANTS}>:SYNOD_MUTANTS=1>)
+  target_link_libraries(synod-tool-parts PUBLIC ${SYNOD_IF_MUTANTS})
   file(GLOB tools CONFIGURE_DEPENDS "${CMAKE_CURRENT_SOURCE_DIR}/synod-*/main.cpp")
   foreach(main IN LISTS tools)
     cmake_path(GET main PARENT_PATH folder)

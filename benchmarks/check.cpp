@@ -13,7 +13,7 @@
 #include <string>
 #include <vector>
 
-#include "synod/base/random.hpp"
+#include "synod/base/detail/random.hpp"
 #include "synod/check.hpp"
 #include "tests/toolkit/check/corpus.hpp"
 

@@ -10,9 +10,9 @@
 #include <utility>
 #include <vector>
 
-#include "synod/base/ids.hpp"
-#include "synod/base/random.hpp"
-#include "synod/base/time.hpp"
+#include "synod/base/detail/ids.hpp"
+#include "synod/base/detail/random.hpp"
+#include "synod/base/detail/time.hpp"
 #include "synod/consensus/log.hpp"
 #include "synod/consensus/payload.hpp"
 #include "synod/replica.hpp"

@@ -14,7 +14,7 @@
 #include <vector>
 
 #include "examples/disk/rocksdb_store.hpp"
-#include "synod/base/random.hpp"
+#include "synod/base/detail/random.hpp"
 #include "synod/service.hpp"
 
 namespace {

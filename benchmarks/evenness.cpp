@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "benchmarks/multi_probe.hpp"
-#include "synod/base/random.hpp"
+#include "synod/base/detail/random.hpp"
 #include "synod/ring.hpp"
 #include "synod/ring/bounded.hpp"
 #include "synod/ring/thinned_ring.hpp"

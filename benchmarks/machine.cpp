@@ -14,7 +14,7 @@
 #include <unordered_map>
 #include <vector>
 
-#include "synod/base/random.hpp"
+#include "synod/base/detail/random.hpp"
 #include "synod/kv.hpp"
 
 namespace {

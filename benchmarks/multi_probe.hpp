@@ -8,7 +8,7 @@
 #include <cstdint>
 #include <vector>
 
-#include "synod/base/random.hpp"
+#include "synod/base/detail/random.hpp"
 #include "synod/ring.hpp"
 #include "synod/ring/detail/flat_points.hpp"
 

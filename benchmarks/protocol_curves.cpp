@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSL-1.0
-// What docs/algorithm-benchmarks.md shows, as CSV: what, protocol, x, y. Whole replicas and
+// What docs/benchmarks.md shows, as CSV: what, protocol, x, y. Whole replicas and
 // registers run under virtual time (virtual_group.hpp), and what they send and write is
 // counted; so every run prints the same.
 //

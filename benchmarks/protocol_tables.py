@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Prints the tables of docs/algorithm-benchmarks.md: protocol_tables.py CURVES.csv CONSENSUS.json
+"""Prints the tables of docs/benchmarks.md: protocol_tables.py CURVES.csv CONSENSUS.json
 
 CURVES is what synod-protocol-curves prints, CONSENSUS a report of `./dev bench consensus`.
 """
@@ -13,7 +13,7 @@ HEADERS = pathlib.Path(__file__).parent.parent / "include" / "synod"
 # What a protocol has for itself, beside what is shared.
 FILES = {
     "Raft": ["raft/vote.hpp"],
-    "Multi-Paxos": ["paxos/core.hpp", "paxos/phase_one.hpp", "paxos/with.hpp", "consensus/ballots.hpp"],
+    "Multi-Paxos": ["paxos/core.hpp", "paxos/phase_one.hpp", "paxos/with.hpp", "consensus/detail/ballots.hpp"],
     "Zab": ["zab/*.hpp"],
     "CASPaxos": ["caspaxos/*.hpp", "paxos/acceptor.hpp", "paxos/proposal.hpp", "paxos/proposer.hpp"],
     "Single-decree Paxos": ["paxos/acceptor.hpp", "paxos/proposal.hpp", "paxos/proposer.hpp",
@@ -85,7 +85,7 @@ def main(curves, consensus):
 
     table(["3 nodes", "lines of code of its own", "ns a write, one client", "64 clients"],
           [[of, str(code_lines(files)), speed(of, "w1"), speed(of, "w64")] for of, files in FILES.items()])
-    shared = code_lines(SHARED_BY_LOGS) - code_lines(FILES["Raft"]) - code_lines(["consensus/ballots.hpp"])
+    shared = code_lines(SHARED_BY_LOGS) - code_lines(FILES["Raft"]) - code_lines(["consensus/detail/ballots.hpp"])
     print(f"\nShared by the three with a log: {shared} lines.")
 
 

@@ -8,7 +8,7 @@
 #include <random>
 #include <vector>
 
-#include "synod/base/ids.hpp"
+#include "synod/base/detail/ids.hpp"
 
 namespace quorum_rows {
 

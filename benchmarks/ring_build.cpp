@@ -15,7 +15,7 @@
 
 #include "benchmarks/ring_rivals.hpp"
 #include "benchmarks/ring_setup.hpp"
-#include "synod/base/random.hpp"
+#include "synod/base/detail/random.hpp"
 #include "synod/ring.hpp"
 
 namespace {

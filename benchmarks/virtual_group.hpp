@@ -17,17 +17,17 @@
 #include <utility>
 #include <vector>
 
-#include "synod/base/ids.hpp"
-#include "synod/base/random.hpp"
-#include "synod/base/time.hpp"
+#include "synod/base/detail/ids.hpp"
+#include "synod/base/detail/random.hpp"
+#include "synod/base/detail/time.hpp"
 #include "synod/caspaxos.hpp"
 #include "synod/consensus/payload.hpp"
 #include "synod/paxos/single_decree.hpp"
 #include "synod/quorum/membership.hpp"
 #include "synod/replica.hpp"
-#include "synod/replica/record_host.hpp"
+#include "synod/replica/detail/record_host.hpp"
+#include "synod/store/detail/memory_record.hpp"
 #include "synod/store/memory_log.hpp"
-#include "synod/store/memory_record.hpp"
 #include "tests/toolkit/resilience/simulation.hpp"
 
 namespace bench {

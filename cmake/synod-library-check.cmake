@@ -15,7 +15,7 @@ set(synod_settings_prologue [[
 
 function(synod_write_settings_probe file)
   set(conditions
-    SYNOD_PORTABLE SYNOD_MUTANTS # see base/abi.hpp
+    SYNOD_PORTABLE # see base/detail/abi.hpp
     _LIBCPP_VERSION _GLIBCXX_DEBUG __cpp_exceptions __cpp_rtti
     BOOST_ASIO_DISABLE_EPOLL BOOST_ASIO_DISABLE_EVENTFD BOOST_ASIO_DISABLE_KQUEUE BOOST_ASIO_DISABLE_THREADS
     BOOST_ASIO_DYN_LINK BOOST_ASIO_ENABLE_BUFFER_DEBUGGING BOOST_ASIO_ENABLE_HANDLER_TRACKING

@@ -1,17 +1,14 @@
-# synod::compiled, the optional compiled library (docs/compile-time.md). Nothing here is built unless a
+# synod::compiled, the optional compiled library (docs/installation.md). Nothing here is built unless a
 # target links it or SYNOD_WITH_COMPILED is on.
 #
 # Each part is also a static library, synod-library-<part>, so that our own tests and programs wait only for
-# the parts that they use. synod-library-<part>-mutants is the same with SYNOD_MUTANTS, which the searches always need.
+# the parts that they use. synod-library-<part>-mutants is the same with the mutants, which the searches always need.
 # Out: SYNOD_LIBRARY_PARTS, and SYNOD_MUTANT_LIBRARY_PARTS (empty if the former have the mutants).
 set(library_dir "${PROJECT_BINARY_DIR}/library")
 
 # What the library is compiled with.
 add_library(synod-library-flags INTERFACE)
-target_link_libraries(synod-library-flags INTERFACE synod::asio)
-if(SYNOD_TESTS_MUTANTS)
-  target_compile_definitions(synod-library-flags INTERFACE SYNOD_MUTANTS=1)
-endif()
+target_link_libraries(synod-library-flags INTERFACE synod::asio ${SYNOD_IF_MUTANTS})
 if(PROJECT_IS_TOP_LEVEL AND NOT CMAKE_CXX_FLAGS MATCHES "(^| )-O")
   set(optimized $<$<CONFIG:>:-O2>) # a library that is installed without a build type
 endif()
@@ -33,10 +30,9 @@ add_custom_target(synod-library-check DEPENDS "${SYNOD_LIBRARY_CHECK}")
 
 function(synod_library_interface target)
   add_dependencies(${target} synod-library-check)
-  target_link_libraries(${target} PUBLIC synod::asio)
+  target_link_libraries(${target} PUBLIC synod::asio ${SYNOD_IF_MUTANTS})
   target_include_directories(${target} INTERFACE "$<BUILD_INTERFACE:${SYNOD_LIBRARY_CHECK_DIR}>")
-  target_compile_definitions(${target} INTERFACE
-    SYNOD_COMPILED_LIBRARY $<$<BOOL:${SYNOD_TESTS_MUTANTS}>:SYNOD_MUTANTS=1>)
+  target_compile_definitions(${target} INTERFACE SYNOD_COMPILED_LIBRARY)
 endfunction()
 
 function(synod_compile_library_part target part)
@@ -65,8 +61,8 @@ function(synod_library_part part) # and the parts that it calls
   elseif(SYNOD_BUILD_TESTS)
     synod_compile_library_part(${target}-mutants ${part})
     list(TRANSFORM ARGN APPEND -mutants)
-    target_link_libraries(${target}-mutants PUBLIC synod::asio INTERFACE ${ARGN})
-    target_compile_definitions(${target}-mutants PUBLIC SYNOD_MUTANTS=1 INTERFACE SYNOD_LINKS_LIBRARY)
+    target_link_libraries(${target}-mutants PUBLIC synod::asio synod-mutated INTERFACE ${ARGN})
+    target_compile_definitions(${target}-mutants INTERFACE SYNOD_LINKS_LIBRARY)
     target_compile_options(${target}-mutants PRIVATE -O1) # compiles sooner
     list(APPEND SYNOD_MUTANT_LIBRARY_PARTS ${target}-mutants)
   endif()

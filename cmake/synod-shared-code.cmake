@@ -27,14 +27,14 @@ list(TRANSFORM dependency_headers REPLACE ".+" "<\\0>")
 
 # An edit of anything that these include rebuilds every user of the runtime.
 set(interface_headers check client coordination disk_machine kv local_cluster service sharded_client sharded_cluster
-  sharded_service adapters/files/data_log adapters/files/restore adapters/files/sharded_backup adapters/files/shared_log)
+  sharded_service adapters/files/detail/data_log adapters/files/restore adapters/files/sharded_backup adapters/files/detail/shared_log)
 if(TARGET synod::tls)
   list(APPEND interface_headers tls)
 endif()
 if(TARGET synod::rocksdb)
   list(APPEND interface_headers adapters/rocksdb/rocksdb_log)
 endif()
-list(TRANSFORM interface_headers REPLACE ".+" "${PROJECT_SOURCE_DIR}/include/synod/\\0.hpp")
+list(TRANSFORM interface_headers REPLACE ".+" "<synod/\\0.hpp>")
 list(APPEND interface_headers "${PROJECT_SOURCE_DIR}/tests/support/shared_instances.hpp")
 
 # Optimized code runs ten times as fast under the sanitizers, and with the simple back end takes twice as long to compile.
@@ -67,8 +67,7 @@ synod_shared_code(dependencies ${dependency_headers})
 synod_shared_code(interface ${dependency_headers} ${interface_headers})
 synod_library_interface(synod-shared-interface)
 target_include_directories(synod-shared-interface PUBLIC "${PROJECT_SOURCE_DIR}" "${SYNOD_LIBRARY_CHECK_DIR}")
-target_compile_definitions(synod-shared-interface PRIVATE
-  SYNOD_COMPILED_LIBRARY $<$<BOOL:${SYNOD_TESTS_MUTANTS}>:SYNOD_MUTANTS=1>)
+target_compile_definitions(synod-shared-interface PRIVATE SYNOD_COMPILED_LIBRARY)
 target_link_libraries(synod-shared-interface PUBLIC
   $<TARGET_NAME_IF_EXISTS:synod::tls> $<TARGET_NAME_IF_EXISTS:synod::rocksdb>)
 target_link_libraries(synod-compiled INTERFACE synod-shared-interface)

@@ -121,7 +121,7 @@ foreach(snippet IN LISTS snippets)
       add_executable(synod-docs-tls ${snippet})
       target_link_libraries(synod-docs-tls PRIVATE synod::tls synod-library-node)
       add_test(NAME examples.synod-docs-tls COMMAND sh -ec
-        "mkdir -p tls && cd tls && sed -n '/^```sh/,/^```\$/p' '${PROJECT_SOURCE_DIR}/docs/tls.md' | grep -v '^```' >make && sh -e make && '$<TARGET_FILE:synod-docs-tls>'")
+        "mkdir -p tls && cd tls && sed -n '/^```sh/,/^```\$/p' '${PROJECT_SOURCE_DIR}/docs/security.md' | grep -v '^```' >make && sh -e make && '$<TARGET_FILE:synod-docs-tls>'")
       set_tests_properties(examples.synod-docs-tls PROPERTIES TIMEOUT 120)
     endif()
   elseif(NOT name MATCHES "^adapters_(.*)$") # what needs a component: where it is there

@@ -68,7 +68,7 @@ def inlined(header: str, seen: set[str], kernels: str = "") -> Iterator[str]:
         if found and (INCLUDE / found[1]).exists():
             if found[1] not in seen:
                 yield from inlined(found[1], set(seen) if conditions else seen, kernels)
-        elif not line.startswith(("#pragma once", "// SPDX")):
+        elif not line.startswith(("#pragma once", "// SPDX", "// Its names are public;")):
             yield line
     if is_guarded:
         yield "#endif"

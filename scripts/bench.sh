@@ -69,7 +69,7 @@ bench_reads() { # the figures of docs/cluster-benchmark.md
   return $status
 }
 
-bench_protocols() { # the tables of docs/algorithm-benchmarks.md
+bench_protocols() { # the tables of docs/benchmarks.md
   need python
   build release synod-protocol-curves
   build/release/benchmarks/synod-protocol-curves >build/bench/protocols.csv

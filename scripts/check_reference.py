@@ -1,7 +1,7 @@
 """Checks the API reference: check_reference.py SITE
 
-Every link must resolve. Every header that the front page names must exist, and it must lead to
-every module. Doxygen checks none of this. Called by ./dev docs on the built site.
+Every link must resolve, the front page must lead to every module, and no private class, namespace
+or file may be listed. Doxygen checks none of this. Called by ./dev docs on the built site.
 """
 
 import html
@@ -47,9 +47,11 @@ def problems(front_page: Path) -> Iterator[str]:
     defined = set(re.findall(r"\\defgroup\s+(\w+)", source))
     for module in sorted(set(re.findall(r"\\ref\s+(\w+)", source)) - defined):
         yield f"\\ref {module} names no module"
-    for header in sorted(set(re.findall(r"synod/[\w/]+\.hpp", source))):
-        if not (ROOT / "include" / header).is_file():
-            yield f"{header} does not exist"
+    for name in re.findall(r'<compound kind="(?!file)\w+">\s*<name>(.*?)</name>', front_page.with_name("synod.tag").read_text(encoding="utf-8")):
+        if re.search(r"\b(detail|runtime)\b", name):
+            yield f"{html.unescape(name)} is private"
+    for page in sorted(front_page.parent.glob("*_8hpp*.html")):
+        yield f"{page.name} shows a file"
     for link in sorted(set(links_of(front_page.with_name("modules.html"))) - links):
         if link.startswith("group__"):
             yield f"no link to {link}: list the module, or map its header in docs/.site/by-module"

@@ -5,7 +5,7 @@ rolling_upgrade() {
   need server rocksdb python git pkg-config
   build "${programs_preset:?}" synod-server synod-upgrade-roles synod-payment-roles
   local compiler=${CXX:-c++}
-  if [[ $programs_preset == ?san ]]; then compiler=$(scripts/find-clang); fi # which builds the release sooner
+  if [[ $programs_preset == *san ]]; then compiler=$(scripts/find-clang); fi # which builds the release sooner
   CXX=$compiler with_sanitizer_reports python3 -B tests/packaging/compatibility/rolling_upgrade.py build/releases \
     "build/$programs_preset/examples"
 }

@@ -39,12 +39,12 @@ cmd_lint() {
     named+=("$file")
     only_files+=$file$'\n'
   done
+  python3 -B tests/mutants/apply.py || failed=1
   need tests backends synod-etcd benchmark fmt libraft git clang-format clang-tidy shellcheck ruff mypy
   cmd_format --check || failed=1
   if [[ $# -eq 0 ]]; then
-    lint_headers || failed=1
+    python3 -B scripts/lint_headers.py || failed=1
     lint_layers || failed=1
-    lint_public_paths || failed=1
     lint_definitions || failed=1
   fi
   lint_tree || failed=1
@@ -53,15 +53,7 @@ cmd_lint() {
   return $failed
 }
 
-lint_headers() { # cmake/synod-headers.cmake names exactly the headers of the tree
-  diff --unchanged-line-format= \
-    --old-line-format='cmake/synod-headers.cmake lists what is not there (or lists it twice): %L' \
-    --new-line-format='cmake/synod-headers.cmake does not list: %L' \
-    <(sed -nE 's/^ +(synod\/[^ ]+)$/\1/p' cmake/synod-headers.cmake | LC_ALL=C sort) \
-    <(cd include && find synod -type f | LC_ALL=C sort)
-}
-
-lint_layers() { # a folder includes only itself and those of earlier layers (docs/architecture.md)
+lint_layers() { # a folder includes only itself and those of earlier layers (docs/internals.md)
   # A header belongs to the longest path that matches it; paths joined by + count as one folder.
   # The headers directly in include/synod are in no layer.
   local layers=(base 'hash resilience' reflect 'check quorum ring' 'balance consensus' raft 'paxos zab'
@@ -70,7 +62,7 @@ lint_layers() { # a folder includes only itself and those of earlier layers (doc
     runtime/shard/base 'runtime/shard/log runtime/shard/machine runtime/shard/protocol'
     'runtime/shard/map runtime/shard/transactions' 'runtime/shard/calls runtime/shard/recovery'
     'runtime/shard/backup runtime/shard/network runtime/shard/store' runtime/shard/node
-    runtime/plain shard adapters/files+adapters/detail+adapters/random_bits.hpp runtime/asio
+    runtime/plain shard adapters/files+adapters/detail runtime/asio
     'adapters+adapters/detail/lock_engine sim' detail)
   # shellcheck disable=SC2016 # the program is awk's
   (cd include/synod && find . -mindepth 2 -type f -printf '%P\n' | LC_ALL=C sort | xargs awk -v layers="$(IFS=, && echo "${layers[*]}")" '
@@ -91,19 +83,6 @@ lint_layers() { # a folder includes only itself and those of earlier layers (doc
       if (other != own && other in rank && rank[other] >= rank[own]) complain(":" FNR ": " other " is not below " own)
     }
     END { exit failed }')
-}
-
-lint_public_paths() { # the manual names each one added since 0.2.0
-  local path failed=0
-  # These hold public names that the runtime needs below it. Users get them through other headers.
-  local indirect='/(service/(cluster_status|sharded_metrics|sharded_options|transaction_types)|wire/encryption)\.hpp'
-  for path in $(files 'include/*.hpp' | grep -vE "/(detail|runtime)/|$indirect" |
-    grep -vxF -- "$(git ls-tree -r --name-only 1a226ec5 include)"); do
-    if ! grep -qF "${path#include/}" docs/*.md; then
-      echo "lint: the manual does not name ${path#include/}; document it, or move it into detail/" && failed=1
-    fi
-  done
-  return $failed
 }
 
 lint_definitions() { # every .ipp file of definitions is in the compiled library, and in both implementation headers

@@ -6,9 +6,9 @@
 set(SYNOD_TESTS "plain;modules;programs;heavy" CACHE STRING
   "Which: plain (without Catch2), modules (of the library), programs (of server, proxy, charts and backends), \
 heavy (the longest cases, and the pages' code), searches (by simulation)")
-option(SYNOD_TESTS_MUTANTS "Tests of some modules once more under known wrong rules" OFF)
 option(SYNOD_TESTS_IN_GROUPS "Modules share programs: much faster for all of them, slower for one" ON)
 option(SYNOD_TESTS_UNITS "Compile the test files of a program as one translation unit" ON)
+option(SYNOD_TESTS_QUICK_MODULES "Include the modules that `./dev test` runs" ON)
 set(SYNOD_TEST_FILES "" CACHE STRING "Test files that also get a program each, as tests/AREA/MODULE/NAME_test.cpp")
 option(SYNOD_TESTS_WITHOUT_CATCH "The same as SYNOD_TESTS=plain" OFF)
 if(SYNOD_TESTS_WITHOUT_CATCH)
@@ -26,16 +26,14 @@ if(NOT "modules" IN_LIST SYNOD_TESTS)
   return()
 endif()
 include(synod-test-units.cmake)
-set(mutants $<$<BOOL:${SYNOD_TESTS_MUTANTS}>:SYNOD_MUTANTS=1>)
 
 # tests/support/catch.hpp and our main serve Catch2 v2 and v3.
 find_package(Catch2 REQUIRED)
 
 # Main unit and precompiled header, shared by all modules: a unit drops from 1 s to 0.1 s.
-add_library(synod-test-main OBJECT support/main.cpp support/testdata.cpp)
-target_link_libraries(synod-test-main PUBLIC synod::synod Catch2::Catch2)
+add_library(synod-test-main OBJECT support/main.cpp support/name_service.cpp support/testdata.cpp)
+target_link_libraries(synod-test-main PUBLIC synod::synod Catch2::Catch2 ${CMAKE_DL_LIBS} ${SYNOD_IF_MUTANTS})
 target_include_directories(synod-test-main PUBLIC "${PROJECT_SOURCE_DIR}")
-target_compile_definitions(synod-test-main PUBLIC ${mutants})
 if(Catch2_VERSION_MAJOR EQUAL 2)
   target_compile_definitions(synod-test-main PUBLIC SYNOD_CATCH_V2)
 endif()
@@ -46,9 +44,6 @@ set_target_properties(synod-test-main PROPERTIES SYNOD_OWN_CODE ON)
 set_source_files_properties(support/main.cpp PROPERTIES SKIP_PRECOMPILE_HEADERS ON)
 set_source_files_properties(support/testdata.cpp PROPERTIES
   COMPILE_DEFINITIONS SYNOD_TESTDATA="${PROJECT_SOURCE_DIR}/../shared/testdata")
-
-add_custom_target(synod-test-mutants) # the earlier name of the main that runs mutants
-add_dependencies(synod-test-mutants synod-test-main)
 
 # Where v2 is installed compiled, that is used. It has a main too, and the linker puts ours in its place.
 if(Catch2_VERSION_MAJOR EQUAL 2 AND TARGET Catch2::Catch2WithMain AND LINUX AND NOT CMAKE_CXX_FLAGS MATCHES "-stdlib=libc")
@@ -113,7 +108,7 @@ set(parts_of_admin node sharded coordination)
 set(parts_of_coordination local_cluster coordination)
 set(parts_of_disk node)
 set(parts_of_end_to_end node sharded coordination)
-set(parts_of_out_of_memory node)
+set(parts_of_out_of_memory node coordination)
 set(parts_of_server client)
 set(parts_of_service local_cluster coordination_handles)
 set(parts_of_service_tcp node sharded coordination_rules)
@@ -158,8 +153,6 @@ function(synod_test)
   if(NOT TARGET synod-test-${arg_NAME})
     synod_program_alias(synod-test-${arg_NAME} ${target})
   endif()
-  add_custom_target(synod-test-${arg_NAME}-mutants)
-  add_dependencies(synod-test-${arg_NAME}-mutants ${target})
   set(together ${arg_SOURCES})
   foreach(unit IN LISTS units_of_${arg_NAME})
     set(apart ${arg_SOURCES})
@@ -212,6 +205,9 @@ list(PREPEND modules shard backends coordination machine adapters_asio raft ring
 list(REMOVE_DUPLICATES modules)
 if(NOT "programs" IN_LIST SYNOD_TESTS)
   list(REMOVE_ITEM modules backends ${programs})
+endif()
+if(NOT SYNOD_TESTS_QUICK_MODULES)
+  list(REMOVE_ITEM modules ${quick_modules})
 endif()
 foreach(module IN LISTS modules)
   if(NOT program_of_${module})

@@ -2,6 +2,9 @@
 # synod_mutants(NAME <module> MUTANTS <id> ...)
 function(synod_mutants)
   cmake_parse_arguments(PARSE_ARGV 0 arg "" "NAME" "MUTANTS")
+  if(arg_NAME IN_LIST quick_modules AND NOT SYNOD_TESTS_QUICK_MODULES)
+    return()
+  endif()
   add_test(NAME ${arg_NAME}.mutants
     COMMAND ${program_of_${arg_NAME}} "${cases_of_${arg_NAME}}~[.]" --mutants ${arg_MUTANTS})
   set_tests_properties(${arg_NAME}.mutants PROPERTIES TIMEOUT 300 LABELS mutants)
@@ -98,7 +101,7 @@ if(TEST disk)
   synod_mutants(NAME disk MUTANTS
     commands_outrun_the_snapshot database_overtakes_the_log lease_ignores_drift load_precedes_the_snapshot
     entries_overtake_answers imports_any_backup loading_node_leads scans_cost_only_cpu
-    stale_reads_ignore_the_index stub_precedes_the_sync successor_ignores_lease)
+    stale_reads_ignore_the_index stub_precedes_the_sync successor_ignores_lease waiting_load_has_no_limit)
 endif()
 if(TEST admin)
   synod_mutants(NAME admin MUTANTS every_client_administers exit_keeps_leases leases_have_no_owner
@@ -174,6 +177,7 @@ if(TEST shard)
     recovery_overlooks_survivors
     shard_recovery_begins_no_era mesh_admits_lost_node machine_upgrades_early
     mesh_admits_older_machine shard_acts_by_own_version txn_runs_before_all_know
+    calendar_takes_the_latest_clock upgrade_ignores_the_hold sleep_takes_no_time restore_skips_conversion
     version_overtakes_prepared_calls shard_fails_calls_without_schema
     commands_never_yield log_takes_all_commands renewals_wait_for_calls late_calls_are_sent
     queued_proposals_never_expire callers_never_back_off queries_never_yield deferred_queries_never_expire

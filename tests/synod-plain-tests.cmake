@@ -121,6 +121,7 @@ if(TARGET synod::asio)
   if(TARGET synod-ring-threads AND NOT CMAKE_CXX_FLAGS MATCHES "-fsanitize") # g++ warns of the fences in Boost.Asio
     target_compile_options(synod-service-threads PRIVATE -fsanitize=thread $<$<CXX_COMPILER_ID:GNU>:-Wno-tsan>)
     target_link_options(synod-service-threads PRIVATE -fsanitize=thread)
+    set_target_properties(synod-service-threads PROPERTIES SYNOD_OWN_CODE ON)
   else() # the library has the same sanitizers
     target_link_libraries(synod-service-threads PRIVATE $<TARGET_NAME_IF_EXISTS:synod-library-node>)
   endif()
@@ -139,7 +140,7 @@ set_tests_properties(format PROPERTIES TIMEOUT 300 SKIP_REGULAR_EXPRESSION "SKIP
 
 if(Python3_FOUND)
   add_test(NAME hook_list COMMAND Python3::Interpreter -B "${CMAKE_CURRENT_SOURCE_DIR}/hooks/check_hook_list.py")
-  set_tests_properties(hook_list PROPERTIES TIMEOUT 120 LABELS must_not_compile)
+  set_tests_properties(hook_list PROPERTIES TIMEOUT 120)
 endif()
 
 # Every tests/must_not_compile/*.cpp, see the README there.

@@ -14,7 +14,7 @@
 #include "apps/coordinator/permissions.hpp"
 #include "synod/coordination/machine.hpp"
 #include "synod/runtime/node/access_rules.hpp"
-#include "synod/service/call_type.hpp"
+#include "synod/service/detail/call_type.hpp"
 
 namespace synod_coordinator {
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSL-1.0
-// Reads the file of `--permissions` (docs/permissions.md).
+// Reads the file of `--permissions` (docs/security.md).
 #pragma once
 
 #include "apps/coordinator/permissions.hpp"

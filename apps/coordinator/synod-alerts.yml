@@ -5,7 +5,8 @@ groups:
   - name: synod-cluster
     rules:
       - alert: SynodMemberDown
-        expr: max by (job, node) (synod_node_down) > 0
+        # Prometheus renames the label if the scrape configuration adds one with the same name.
+        expr: max by (job, node) (label_replace(synod_node_down, "node", "$1", "exported_node", "(.+)")) > 0
         for: 2m
         labels: {severity: warning}
         annotations:
@@ -19,7 +20,10 @@ groups:
           summary: '{{ $labels.instance }} serves no metrics'
           action: Start the node, or stop scraping it if it has left the cluster.
       - alert: SynodClusterDown
-        expr: max by (job) (up) == 0 and on (job) (last_over_time(synod_nodes[1d]) or ALERTS{alertname="SynodClusterDown"})
+        # The second line fires for a day after service discovery has removed all targets.
+        expr: >-
+          max by (job) (up) == 0 and on (job) (last_over_time(synod_nodes[1d]) or ALERTS{alertname="SynodClusterDown"})
+          or max by (job) (last_over_time(synod_nodes[1d])) unless on (job) up
         for: 2m
         labels: {severity: critical}
         annotations:
@@ -32,6 +36,13 @@ groups:
         annotations:
           summary: '{{ $labels.instance }} knows no leader of the service or of a shard'
           action: Check with `synodctl members` that a majority is up.
+      - alert: SynodNotReady
+        expr: synod_ready == 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: '{{ $labels.instance }} is not ready, for example because its disk hangs'
+          action: Read the reason at `/readyz`.
       - alert: SynodShardsWithoutMajority
         expr: max by (job) (synod_shards_without_majority) > 0
         for: 1m
@@ -47,18 +58,27 @@ groups:
           summary: 'Rebalancing of {{ $labels.job }} is stuck'
           action: See the problem in `synodctl status`.
       - alert: SynodWritesStalled
-        expr: changes(synod_committed_index[2m]) == 0 and delta(synod_waiting_calls[2m]) > 0
-        for: 5m
+        expr: >-
+          max by (job, instance) (synod_uncommitted_entries > 0 and changes(synod_committed_index[2m]) == 0
+          or synod_shard_uncommitted_entries > 0 and changes(synod_shard_applied_index[2m]) == 0)
+        for: 1m
         labels: {severity: critical}
         annotations:
-          summary: 'Calls pile up on {{ $labels.instance }}, and nothing commits'
+          summary: '{{ $labels.instance }} leads, and has writes that it cannot commit'
           action: Check the disks and the network of the voters.
+      - alert: SynodSealed
+        expr: max by (job) (synod_sealed) > 0
+        for: 15m
+        labels: {severity: critical}
+        annotations:
+          summary: '{{ $labels.job }} rejects writes, because a final backup has sealed it'
+          action: Finish the move to disk, or run `synodctl unseal`.
       - alert: SynodReplicasDiverged
         expr: synod_state_diverged_index > 0 or synod_groups_diverged > 0
         labels: {severity: critical}
         annotations:
           summary: 'The state of {{ $labels.instance }} differs from that of another replica, so it rejects calls'
-          action: Stop any upgrade, start the nodes that are down, and see docs/divergence.md.
+          action: Stop any upgrade, start the nodes that are down, and see docs/data-safety.md.
 
   - name: synod-resources
     rules:
@@ -107,11 +127,15 @@ groups:
           summary: '{{ $labels.instance }} cannot compact its log'
           action: See the log of the node.
       - alert: SynodCertificateExpires
-        expr: synod_certificate_expiry_timestamp_seconds - time() < 14 * 86400
+        expr: >-
+          synod_certificate_expiry_timestamp_seconds - time() < 14 * 86400
+          or synod_client_certificate_expiry_timestamp_seconds - time() < 14 * 86400
+          or synod_authority_expiry_timestamp_seconds - time() < 14 * 86400
+          or synod_client_authority_expiry_timestamp_seconds - time() < 14 * 86400
         labels: {severity: warning}
         annotations:
           summary: 'A certificate of {{ $labels.instance }} has less than 14 days left'
-          action: Renew it; see docs/tls.md.
+          action: Renew it; see docs/security.md.
       - alert: SynodUsersFileInvalid
         expr: synod_users_last_reload_successful == 0
         for: 5m
@@ -120,7 +144,7 @@ groups:
           summary: '{{ $labels.instance }} uses an outdated password file'
           action: Correct the file; the log of the node has the cause.
       - alert: SynodTlsFilesInvalid
-        expr: synod_certificates_last_reload_successful == 0
+        expr: synod_certificates_last_reload_successful == 0 or synod_client_certificates_last_reload_successful == 0
         for: 5m
         labels: {severity: warning}
         annotations:

@@ -11,12 +11,12 @@
 #include "apps/tool/era_flags.hpp"
 #include "synod/adapters/asio/recover.hpp"
 #include "synod/adapters/detail/private_directory.hpp"
+#include "synod/adapters/detail/random_bits.hpp"
 #include "synod/adapters/files/file_log.hpp"
-#include "synod/adapters/random_bits.hpp"
-#include "synod/replica/snapshots.hpp"
+#include "synod/replica/detail/snapshots.hpp"
 #include "synod/runtime/node/node_notes.hpp"
 #include "synod/service/go_on_alone.hpp"
-#include "synod/store/file_log/recovery.hpp"
+#include "synod/store/detail/file_log/recovery.hpp"
 #include "synod/text.hpp"
 
 #ifndef SYNOD_SERVER_WITHOUT_ROCKSDB

@@ -6,7 +6,7 @@
 
 #include "apps/daemon/log_figures.hpp"
 #include "apps/daemon/node_options.hpp"
-#include "synod/service/any_log.hpp"
+#include "synod/service/detail/any_log.hpp"
 
 namespace synod_daemon {
 

@@ -6,7 +6,7 @@
 #include <string_view>
 
 #include "apps/daemon/node_options.hpp"
-#include "synod/service/service_options.hpp"
+#include "synod/service/detail/service_options.hpp"
 
 namespace synod_daemon {
 

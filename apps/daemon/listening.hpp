@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-#include "synod/wire/peer_address.hpp"
+#include "synod/wire/detail/peer_address.hpp"
 
 namespace synod_daemon {
 

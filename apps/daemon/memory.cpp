@@ -20,11 +20,12 @@ std::uint64_t cgroup_memory_limit(std::filesystem::path const& root) {
   for (std::string id, kinds, name; std::getline(groups, id, ':') &&
                                     std::getline(groups, kinds, ':') &&
                                     std::getline(groups, name);) {
-    if (!kinds.empty() && kinds != "memory") continue;
+    if (!kinds.empty() && ("," + kinds + ",").find(",memory,") == std::string::npos) continue;
     for (auto group = std::filesystem::path{name}.relative_path();; group = group.parent_path()) {
-      std::ifstream file{root / "sys/fs/cgroup" / kinds / group /
-                         (kinds.empty() ? "memory.max" : "memory.limit_in_bytes")};
-      if (std::uint64_t bytes = 0; file >> bytes) lowest = std::min(lowest, bytes);
+      for (char const* const limit : {"memory.max", "memory.high", "memory.limit_in_bytes"}) {
+        std::ifstream file{root / "sys/fs/cgroup" / kinds / group / limit};
+        if (std::uint64_t bytes = 0; file >> bytes) lowest = std::min(lowest, bytes);
+      }
       if (group.empty()) break;
     }
   }
@@ -49,6 +50,7 @@ void prepare_memory(node_options const& options, event_log& out) {
   };
   check("the cgroup", cgroup_memory_limit());
   if (rlimit data{}; ::getrlimit(RLIMIT_DATA, &data) == 0) check("ulimit -d", data.rlim_cur);
+  if (rlimit all{}; ::getrlimit(RLIMIT_AS, &all) == 0) check("ulimit -v", all.rlim_cur);
 }
 
 }  // namespace synod_daemon

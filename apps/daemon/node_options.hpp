@@ -7,9 +7,9 @@
 #include <string>
 #include <vector>
 #include "apps/daemon/log.hpp"
-#include "synod/service/era_options.hpp"
-#include "synod/service/service_options.hpp"
-#include "synod/wire/peer_address.hpp"
+#include "synod/service/detail/era_options.hpp"
+#include "synod/service/detail/service_options.hpp"
+#include "synod/wire/detail/peer_address.hpp"
 
 namespace synod_daemon {
 

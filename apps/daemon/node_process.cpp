@@ -10,8 +10,9 @@
 #include "apps/daemon/failure.hpp"
 #include "apps/daemon/memory.hpp"
 #include "apps/daemon/process.hpp"
+#include "apps/daemon/supervision.hpp"
 #include "apps/tool/out_of_memory.hpp"
-#include "synod/base/contract.hpp"
+#include "synod/base/detail/contract.hpp"
 #include "synod/runtime/asio/heap_trimmer.hpp"
 #include "synod/runtime/asio/loopback_check.hpp"
 #include "synod/text.hpp"
@@ -102,7 +103,7 @@ node_process::node_process(node_options const& options, event_log& out)
 
 void node_process::require_trust(char const* flag, synod::adapters::peer_address const& at,
                                  std::string const& authentication) {
-  if (options_.trusts_network || synod::runtime::is_loopback(loop_, at)) return;
+  if (options_.trusts_network || synod::runtime::is_loopback(at)) return;
   std::string const why = synod::runtime::open_listener_text(at, authentication);
   throw failure{exit_command_line, text_of(flag, ": ", with_flag_names(why, options_))};
 }
@@ -149,11 +150,13 @@ void node_process::run(std::string const& clients_at, std::function<void()> cons
   stop_signals_.async_wait([&](boost::system::error_code stopped, int) {
     if (stopped) return;
     out_.info("shutting down: rejecting new requests, finishing those in flight");
+    notify_supervisor(loop_, "STOPPING=1", out_);
     drain();
   });
   out_.info(text_of("ready: clients ", clients_at, ", nodes ", to_text(options_.own_address()),
                     tls_ ? ", TLS" : "", ", data ", options_.data, ", at most ", max_clients_,
                     " clients and ", descriptors_, " open files"));
+  notify_supervisor(loop_, "READY=1", out_);
   // With --memory-mib, the service does this.
   auto const trimmer =
       options_.memory_mib == 0 ? synod::runtime::keep_heap_trimmed(loop_) : nullptr;

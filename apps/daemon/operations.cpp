@@ -2,7 +2,7 @@
 #include "apps/daemon/operations.hpp"
 #include <algorithm>
 #include "apps/daemon/log.hpp"
-#include "synod/machine/session_nodes.hpp"
+#include "synod/machine/detail/session_nodes.hpp"
 #include "synod/runtime/node/admin_calls.hpp"
 
 namespace synod_daemon {

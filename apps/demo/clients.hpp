@@ -11,7 +11,7 @@
 
 #include "apps/demo/ledger.hpp"
 #include "synod/consensus/payload.hpp"
-#include "synod/replica/answer.hpp"
+#include "synod/replica/detail/answer.hpp"
 #include "synod/service/exactly_once_client.hpp"
 
 namespace demo {

@@ -12,7 +12,7 @@
 #include "apps/demo/ledger.hpp"
 #include "synod/raft.hpp"
 #include "synod/replica.hpp"
-#include "synod/store/crashable.hpp"
+#include "synod/store/detail/crashable.hpp"
 
 namespace demo {
 

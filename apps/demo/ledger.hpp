@@ -8,7 +8,7 @@
 #include <span>
 #include <vector>
 
-#include "synod/base/random.hpp"
+#include "synod/base/detail/random.hpp"
 #include "synod/machine.hpp"
 
 namespace demo {

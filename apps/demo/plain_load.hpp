@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "apps/demo/process.hpp"
-#include "synod/base/time.hpp"
+#include "synod/base/detail/time.hpp"
 
 namespace demo {
 

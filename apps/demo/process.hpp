@@ -8,7 +8,7 @@
 #include <string>
 #include <vector>
 
-#include "synod/base/time.hpp"
+#include "synod/base/detail/time.hpp"
 
 namespace demo {
 

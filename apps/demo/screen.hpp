@@ -6,7 +6,7 @@
 #include <cstdint>
 #include <string>
 
-#include "synod/base/time.hpp"
+#include "synod/base/detail/time.hpp"
 
 namespace demo {
 

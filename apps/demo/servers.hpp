@@ -10,7 +10,7 @@
 
 #include "apps/demo/process.hpp"
 #include "apps/demo/resp.hpp"
-#include "synod/base/time.hpp"
+#include "synod/base/detail/time.hpp"
 
 namespace demo {
 

@@ -12,7 +12,7 @@
 
 #include "apps/demo/resp.hpp"
 #include "apps/demo/timeline.hpp"
-#include "synod/base/time.hpp"
+#include "synod/base/detail/time.hpp"
 
 namespace demo {
 

@@ -12,7 +12,7 @@
 
 #include "apps/etcd/http_session.hpp"
 #include "synod/runtime/asio/handshake_service.hpp"
-#include "synod/wire/encryption.hpp"
+#include "synod/wire/detail/encryption.hpp"
 
 namespace synod_etcd {
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: BSL-1.0
 #include "apps/etcd/client_tls.hpp"
 
+#include <cstdint>
 #include <string>
 #include <system_error>
 #include <utility>
@@ -8,8 +9,9 @@
 
 #include "apps/daemon/failure.hpp"
 #include "synod/adapters/detail/file_version.hpp"
+#include "synod/adapters/openssl/detail/certificate_chain.hpp"
 #include "synod/adapters/openssl/detail/standard_context.hpp"
-#include "synod/adapters/openssl/tls_stream.hpp"
+#include "synod/adapters/openssl/detail/tls_stream.hpp"
 
 namespace synod_etcd {
 
@@ -34,11 +36,19 @@ class client_encryption final : public adapters::encryption {
     if (!files_.authorities.empty()) stream->follow(trust_);
     return stream;
   }
+  std::uint64_t expires_at() const noexcept override { return expires_at_; }
+  std::uint64_t authority_expires_at() const override {
+    return files_.authorities.empty()
+               ? 0
+               : adapters::detail::next_authority_expiry(trust_->context.get());
+  }
+  bool is_outdated() const noexcept override { return is_outdated_; }
   void look() override {
     if (versions() != loaded_) reload_certificates();
   }
   bool reload_certificates() override {
     std::string const error = load();
+    is_outdated_ = !error.empty();
     error.empty() ? out_.info("reloaded the TLS files for clients")
                   : out_.warn("the previous TLS files for clients stay in use: " + error);
     return error.empty();
@@ -60,6 +70,7 @@ class client_encryption final : public adapters::encryption {
     if (files_.authorities.empty())
       SSL_CTX_set_cert_verify_callback(
           made.get(), [](X509_STORE_CTX*, void*) { return 1; }, nullptr);
+    expires_at_ = static_cast<std::uint64_t>(adapters::detail::earliest_expiry(made.get()).at);
     trust_->replace(std::move(made));
     return {};
   }
@@ -67,6 +78,8 @@ class client_encryption final : public adapters::encryption {
   synod::backend_tls files_;
   synod_daemon::event_log& out_;
   std::vector<adapters::detail::file_version> loaded_;
+  std::uint64_t expires_at_ = 0;
+  bool is_outdated_ = false;
   std::shared_ptr<adapters::detail::tls_trust> trust_ =
       std::make_shared<adapters::detail::tls_trust>();
 };

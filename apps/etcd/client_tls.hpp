@@ -5,8 +5,8 @@
 #include <memory>
 
 #include "apps/daemon/log.hpp"
-#include "synod/adapters/backend_tls.hpp"
-#include "synod/wire/encryption.hpp"
+#include "synod/adapters/detail/backend_tls.hpp"
+#include "synod/wire/detail/encryption.hpp"
 
 namespace synod_etcd {
 

@@ -5,7 +5,7 @@
 #include <cstdint>
 #include <string_view>
 
-#include "synod/base/random.hpp"
+#include "synod/base/detail/random.hpp"
 
 namespace synod_etcd {
 

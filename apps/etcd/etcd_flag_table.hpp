@@ -6,6 +6,9 @@
 #include <cstdint>
 #include <string_view>
 
+#include "apps/etcd/machine.hpp"
+#include "apps/etcd/transport_limits.hpp"
+
 namespace synod_etcd {
 
 enum class flag_use : std::uint8_t {
@@ -21,6 +24,7 @@ struct etcd_flag {
   bool is_switch = false;  ///< it takes no separate value
   std::string_view text{};
   std::string_view harmless{};  ///< a value that asks for nothing, besides "" and "false"
+  std::uint64_t maximum = 0;    ///< a larger number is lowered to it, with a warning; 0: none
 };
 
 // clang-format off
@@ -45,6 +49,7 @@ inline constexpr auto etcd_flags = std::to_array<etcd_flag>({
     {"quota-backend-bytes", flag_use::translated},
     {"watch-progress-notify-interval", flag_use::translated},
     {"log-level", flag_use::translated},
+    {"tls-min-version", flag_use::translated},
     {"client-cert-auth", flag_use::translated, true},
     {"peer-client-cert-auth", flag_use::translated, true},
     {"data-dir", flag_use::renamed, false, "--data"},
@@ -55,9 +60,9 @@ inline constexpr auto etcd_flags = std::to_array<etcd_flag>({
     {"snapshot-catchup-entries", flag_use::renamed, false, "--keep-entries"},
     {"auto-compaction-mode", flag_use::renamed, false, "--auto-compaction-mode"},
     {"auto-compaction-retention", flag_use::renamed, false, "--auto-compaction-retention"},
-    {"max-request-bytes", flag_use::renamed, false, "--max-request-bytes"},
-    {"max-txn-ops", flag_use::renamed, false, "--max-txn-ops"},
-    {"max-concurrent-streams", flag_use::renamed, false, "--max-concurrent-streams"},
+    {"max-request-bytes", flag_use::renamed, false, "--max-request-bytes", "", max_item_bytes},
+    {"max-txn-ops", flag_use::renamed, false, "--max-txn-ops", "", max_txn_operations},
+    {"max-concurrent-streams", flag_use::renamed, false, "--max-concurrent-streams", "", max_concurrent_streams},
     {"backend-batch-interval", flag_use::tuning},
     {"backend-batch-limit", flag_use::tuning},
     {"backend-bbolt-freelist-type", flag_use::tuning},
@@ -100,6 +105,36 @@ inline constexpr auto etcd_flags = std::to_array<etcd_flag>({
     {"socket-reuse-port", flag_use::tuning, true},
     {"strict-reconfig-check", flag_use::tuning, true},
     {"unsafe-no-fsync", flag_use::tuning, true},
+    // These refine features that are absent, or whose main flag is rejected.
+    {"auth-token-ttl", flag_use::tuning},
+    {"bcrypt-cost", flag_use::tuning},
+    {"discovery-cacert", flag_use::tuning},
+    {"discovery-cert", flag_use::tuning},
+    {"discovery-dial-timeout", flag_use::tuning},
+    {"discovery-fallback", flag_use::tuning},
+    {"discovery-keepalive-time", flag_use::tuning},
+    {"discovery-keepalive-timeout", flag_use::tuning},
+    {"discovery-key", flag_use::tuning},
+    {"discovery-password", flag_use::tuning},
+    {"discovery-proxy", flag_use::tuning},
+    {"discovery-request-timeout", flag_use::tuning},
+    {"discovery-srv-name", flag_use::tuning},
+    {"discovery-user", flag_use::tuning},
+    {"distributed-tracing-address", flag_use::tuning},
+    {"distributed-tracing-instance-id", flag_use::tuning},
+    {"distributed-tracing-sampling-rate", flag_use::tuning},
+    {"distributed-tracing-service-name", flag_use::tuning},
+    {"proxy-dial-timeout", flag_use::tuning},
+    {"proxy-failure-wait", flag_use::tuning},
+    {"proxy-read-timeout", flag_use::tuning},
+    {"proxy-refresh-interval", flag_use::tuning},
+    {"proxy-write-timeout", flag_use::tuning},
+    {"self-signed-cert-validity", flag_use::tuning},
+    {"discovery-insecure-skip-tls-verify", flag_use::tuning, true},
+    {"discovery-insecure-transport", flag_use::tuning, true},
+    {"enable-distributed-tracing", flag_use::tuning, true},
+    {"stop-grpc-service-on-defrag", flag_use::tuning, true},
+    {"txn-mode-write-with-shared-buffer", flag_use::tuning, true},
     {"force-new-cluster", flag_use::unsupported, true, "use --alone"},
     {"wal-dir", flag_use::unsupported, false, "the log is in --data-dir"},
     {"enable-v2", flag_use::unsupported, true, "there is no v2 API"},
@@ -124,11 +159,8 @@ inline constexpr auto etcd_flags = std::to_array<etcd_flag>({
     {"client-cert-allowed-hostname", flag_use::unsupported, false, "give the clients an authority of their own"},
     {"peer-skip-client-san-verification", flag_use::tuning, true},
     {"cipher-suites", flag_use::unsupported, false, "TLS 1.2 always uses ECDHE with AES-GCM or ChaCha20"},
-    {"tls-min-version", flag_use::unsupported, false, "clients may use TLS 1.2 and 1.3", "TLS1.2"},
     {"tls-max-version", flag_use::unsupported, false, "clients may use TLS 1.2 and 1.3", "TLS1.3"},
     {"auth-token", flag_use::unsupported, false, "there are no users; use client certificates", "simple"},
-    {"auth-token-ttl", flag_use::unsupported, false, "there are no users; use client certificates", "300"},
-    {"bcrypt-cost", flag_use::unsupported, false, "there are no users; use client certificates", "10"},
     {"root-password", flag_use::unsupported, false, "there are no users; use client certificates"},
 });
 // clang-format on

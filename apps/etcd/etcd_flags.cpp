@@ -41,6 +41,7 @@ std::vector<std::string> list_in(std::string const& text) {
     if (c == ',') items.emplace_back();
     if (c != ',' && c != ' ') items.back() += c;
   }
+  std::erase(items, "");  // a template's loop leaves a trailing comma
   return items;
 }
 
@@ -142,7 +143,7 @@ class flag_translator {
         ignore(*given,
                "--id and --peers are given");  // it would lock this node out of its own directory
       } else {
-        set(std::string{each.text}, *given, given->value);
+        set(std::string{each.text}, *given, lowered(*given, each.maximum));
       }
     }
     return std::move(native_);
@@ -161,7 +162,8 @@ class flag_translator {
     into_.warnings.push_back(given.source + " is ignored: " + why);
   }
   void shadow(setting const& given, std::string const& by, std::string_view name) {
-    bool const is_security = name.ends_with("-file") || name.ends_with("-cert-auth");
+    bool const is_security =
+        name.ends_with("-file") || name.ends_with("-cert-auth") || name == "tls-min-version";
     if (!given.is_variable || is_security) given.reject("conflicts with " + by);
     ignore(given, by + " is given");
   }
@@ -173,11 +175,24 @@ class flag_translator {
     return true;
   }
 
+  /// The value, or `maximum` if that is not 0 and the value is a larger number.
+  std::string lowered(setting const& given, std::uint64_t maximum) {
+    std::string_view text = given.value;
+    auto const number = take_number<std::uint64_t>(text);
+    if (maximum == 0 || !number || !text.empty() || *number <= maximum) return given.value;
+    into_.warnings.push_back(given.source + " is lowered to the maximum of " +
+                             std::to_string(maximum));
+    return std::to_string(maximum);
+  }
+
   void accept(etcd_flag const& flag, setting const& given) {
     if (flag.use == flag_use::tuning) return ignore(given, "synod-etcd has no such setting");
     if (flag.use == flag_use::translated || flag.use == flag_use::renamed) {
-      if (given.value.empty()) given.reject("the value is empty");
-      if (!settings_.emplace(flag.name, given).second) given.reject("is given twice");
+      // Any other empty value may be an unset variable that would drop a safeguard or an identity.
+      if (given.value.empty() && flag.name == "listen-metrics-urls") return;
+      if (list_in(given.value).empty()) given.reject("the value is empty");
+      if (settings_.emplace(flag.name, given).first->second.value != given.value)
+        given.reject("is given twice");
       return;
     }
     if (given.value.empty() || given.value == flag.harmless || (flag.is_switch && !given.is_true()))
@@ -194,6 +209,11 @@ class flag_translator {
   }
 
   void translate_client_tls() {
+    if (auto const* const oldest = find("tls-min-version")) {
+      into_.allows_tls_1_2 = oldest->value == "TLS1.2";
+      if (!into_.allows_tls_1_2 && oldest->value != "TLS1.3")
+        oldest->reject("expected TLS1.2 or TLS1.3");
+    }
     auto const* const auth = find("client-cert-auth");
     bool const requires_certificate = auth != nullptr && auth->is_true();
     auto const* const given = any_of({"cert-file", "key-file", "trusted-ca-file"});
@@ -250,7 +270,7 @@ class flag_translator {
     if (listen != nullptr) {
       if (listen->urls().size() > 1)
         listen->reject("expected one URL; 0.0.0.0 covers all addresses");
-      set("--peer-listen", *listen, to_text(peer_url(*listen, listen->value)));
+      set("--peer-listen", *listen, to_text(peer_url(*listen, list_in(listen->value).front())));
     }
     if (auto const* const state = find("initial-cluster-state");
         state != nullptr && state->value != "new") {

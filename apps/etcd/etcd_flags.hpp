@@ -9,8 +9,8 @@
 #include <string>
 #include <vector>
 
-#include "synod/adapters/backend_tls.hpp"
-#include "synod/wire/peer_address.hpp"
+#include "synod/adapters/detail/backend_tls.hpp"
+#include "synod/wire/detail/peer_address.hpp"
 
 namespace synod_etcd {
 
@@ -25,6 +25,7 @@ struct etcd_setup {
   std::vector<listen_url> metrics_urls;
   std::optional<synod::backend_tls> client_tls;
   bool clients_share_peer_tls = true;
+  bool allows_tls_1_2 = true;
   std::string advertised_urls;
   std::string name;         ///< empty with --id
   std::string existing_by;  ///< the flag or variable that says `existing`, if any

@@ -9,7 +9,7 @@
 #include <string_view>
 
 #include "apps/etcd/rpc.hpp"
-#include "synod/wire/byte_buffer.hpp"
+#include "synod/wire/detail/byte_buffer.hpp"
 
 namespace synod_etcd {
 

@@ -5,7 +5,7 @@
 #include <algorithm>
 #include <cstdint>
 
-#include "synod/machine/context.hpp"
+#include "synod/machine/detail/context.hpp"
 
 namespace synod_etcd {
 

@@ -184,7 +184,7 @@ class listener::state final : public connection_owner, public std::enable_shared
     return options_.tls->accept_client(
         {.protocols = alpn_protocols,
          .requires_certificate = options_.requires_client_certificate,
-         .allows_tls_1_2 = true});
+         .allows_tls_1_2 = options_.allows_tls_1_2});
   }
 
   // --- memory ---

@@ -13,7 +13,7 @@
 #include "apps/etcd/router.hpp"
 #include "apps/etcd/rpc.hpp"
 #include "apps/etcd/transport_limits.hpp"
-#include "synod/wire/encryption.hpp"
+#include "synod/wire/detail/encryption.hpp"
 
 namespace synod_etcd {
 
@@ -25,6 +25,7 @@ struct listener_options {
   std::size_t first_plain_acceptor = SIZE_MAX;
   /// If false, a TLS client may connect without a certificate.
   bool requires_client_certificate = true;
+  bool allows_tls_1_2 = true;
   /// Receives one line per incident. `topic` is one of a few literals, for rate limiting.
   std::function<void(std::string_view topic, std::string_view text)> warn{};
   request_rules rules{};

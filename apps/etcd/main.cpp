@@ -14,6 +14,7 @@
 #include "apps/etcd/metrics.hpp"
 #include "apps/etcd/min_revision.hpp"
 #include "apps/etcd/monitoring.hpp"
+#include "synod/runtime/asio/certificate_watch.hpp"
 
 namespace synod_etcd {
 
@@ -73,7 +74,7 @@ listener_options listener_options_of(etcd_options const& options,
                                      synod::adapters::encryption* tls,
                                      listening_sockets const& sockets) {
   listener_options chosen{options.transport, tls, sockets.with_tls,
-                          options.requires_client_certificate};
+                          options.requires_client_certificate, options.setup.allows_tls_1_2};
   chosen.limits.max_clients = process.max_clients();
   chosen.warn = [&process, topics = std::map<std::string_view, synod_daemon::repeated_event>{}](
                     std::string_view topic, std::string_view text) mutable {
@@ -121,7 +122,8 @@ void serve_clients(etcd_options const& options, synod_daemon::node_process& proc
   add_hash(served, self);
   add_auth(served, self);
   add_concurrency(served, self);
-  add_monitoring(served, self, [&] { return metrics(); });
+  auto const all_metrics = [&] { return metrics() + synod::runtime::tls_metrics(process.tls()); };
+  add_monitoring(served, self, all_metrics);
   start_auto_compaction(self, options.history);
 
   listener_options for_clients = listener_options_of(options, process, tls, sockets);
@@ -133,9 +135,9 @@ void serve_clients(etcd_options const& options, synod_daemon::node_process& proc
                        host_names(options, client_urls)};
   listener clients{process.loop(), std::move(acceptors), std::move(served), std::move(for_clients)};
   process.on_blocked([&] { clients.close_connections(); });
-  metrics = [&] { return program_metrics(self, clients); };
+  metrics = [&] { return program_metrics(self, clients, own_tls.get()); };
   routes monitored;
-  add_monitoring(monitored, self, [&] { return metrics(); });
+  add_monitoring(monitored, self, all_metrics);
   listener_options few_monitors = listener_options_of(options, process, tls, metrics_sockets);
   few_monitors.limits.max_clients = 64;  // within the reserved descriptors
   listener monitors{process.loop(), std::move(metrics_sockets.acceptors), std::move(monitored),

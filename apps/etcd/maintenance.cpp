@@ -19,7 +19,8 @@ void respond_with_header(member const& self, rpc& call, Response response = {}) 
 }
 
 bool is_out_of_space(local_member const& self) {
-  return self.metrics().limits.is_over_quota || self.metrics().limits.is_disk_full;
+  synod::limit_metrics const& space = self.metrics().limits;
+  return space.is_over_quota || space.is_disk_full || space.is_log_full;
 }
 
 bool is_voter(local_member const& self, std::uint64_t id) {

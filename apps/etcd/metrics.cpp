@@ -138,13 +138,23 @@ void add_process(metrics_writer& out) {
 
 }  // namespace
 
-std::string program_metrics(local_member const& self, listener const& clients) {
+std::string program_metrics(local_member const& self, listener const& clients,
+                            synod::adapters::encryption const* client_tls) {
   metrics_writer out{""};
   add_node(out, self);
   add_clients(out, clients.counters());
   add_calls(out, clients.methods());
   add_peers(out, self);
   add_process(out);
+  if (client_tls != nullptr) {
+    out.add("synod_client_certificate_expiry_timestamp_seconds",
+            "Earliest expiry in the chain of --cert-file.", client_tls->expires_at());
+    if (std::uint64_t const at = client_tls->authority_expires_at(); at != 0)
+      out.add("synod_client_authority_expiry_timestamp_seconds",
+              "Next expiry in --trusted-ca-file.", at);
+    out.add("synod_client_certificates_last_reload_successful",
+            "Whether the TLS files for clients are usable.", client_tls->is_outdated() ? 0 : 1);
+  }
   return out.take();
 }
 

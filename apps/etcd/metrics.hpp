@@ -10,6 +10,8 @@
 namespace synod_etcd {
 
 /// What this program adds to a service's metrics, in the Prometheus text format.
-std::string program_metrics(local_member const& self, listener const& clients);
+/// `client_tls` is null unless clients have their own TLS files.
+std::string program_metrics(local_member const& self, listener const& clients,
+                            synod::adapters::encryption const* client_tls);
 
 }  // namespace synod_etcd

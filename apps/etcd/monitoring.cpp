@@ -5,7 +5,6 @@
 #include <utility>
 #include "apps/etcd/errors.hpp"
 #include "apps/etcd/maintenance.hpp"
-#include "synod/text.hpp"
 
 namespace synod_etcd {
 
@@ -98,7 +97,7 @@ void add_monitoring(routes& to, local_member& self,
     return [response](std::string const&, page_callback const& respond) { respond(response); };
   };
   auto const metrics = [&self, more_metrics](std::string const&, page_callback const& respond) {
-    respond({200, "text/plain; version=0.0.4", synod::to_text(self.metrics()) + more_metrics()});
+    respond({200, "text/plain; version=0.0.4", self.node().prometheus_text() + more_metrics()});
   };
   std::string const versions = text_of(R"({"etcdserver":")", api_version, R"(","etcdcluster":")",
                                        api_version, R"(","storage":")", api_version, R"("})");

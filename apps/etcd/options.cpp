@@ -12,7 +12,7 @@
 #include "apps/daemon/node_flags.hpp"
 #include "apps/etcd/cluster_name.hpp"
 #include "apps/etcd/periods.hpp"
-#include "synod/wire/peer_hello.hpp"
+#include "synod/wire/detail/peer_hello.hpp"
 
 #if !defined(__GLIBC__)
 extern char** environ;
@@ -72,7 +72,7 @@ void describe_limits(synod_daemon::node_flags& flags, etcd_options& o) {
                "maximum reads that wait for the leader");
   flags.number("--watch-progress-ms", s.watch_progress_ms, 10, 86'400'000,
                "interval of progress notifications on idle watches");
-  flags.number("--max-concurrent-streams", o.transport.max_streams, 1, 1'000'000,
+  flags.number("--max-concurrent-streams", o.transport.max_streams, 1, max_concurrent_streams,
                "maximum calls per connection");
   flags.shares_memory("--max-watches", s.max_watches, {4096, 20, 512});
   flags.shares_memory("--max-response-mib", s.max_response_mib, {8U << 20, 20}, 1U << 20);

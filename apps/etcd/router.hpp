@@ -13,7 +13,7 @@
 #include <vector>
 
 #include "apps/etcd/rpc.hpp"
-#include "synod/service/load_metrics.hpp"
+#include "synod/service/detail/load_metrics.hpp"
 
 namespace synod_etcd {
 

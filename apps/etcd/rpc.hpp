@@ -13,7 +13,7 @@
 #include <utility>
 #include <vector>
 
-#include "synod/wire/byte_buffer.hpp"
+#include "synod/wire/detail/byte_buffer.hpp"
 
 namespace synod_etcd {
 

@@ -8,6 +8,8 @@
 
 namespace synod_etcd {
 
+inline constexpr std::uint32_t max_concurrent_streams = 1'000'000;
+
 /// Errors name the options given here.
 struct transport_limits {
   /// --max-clients: connections.

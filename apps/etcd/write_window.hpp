@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "synod/base/detail/byte_window.hpp"
-#include "synod/base/time.hpp"
+#include "synod/base/detail/time.hpp"
 #include "synod/runtime/calls/send_window.hpp"
 
 namespace synod_etcd {

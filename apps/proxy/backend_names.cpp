@@ -24,9 +24,8 @@ bool reaches_listener(tcp::endpoint const& to, tcp::endpoint const& listener) {
 backend_names::backend_names(backends& pool, std::vector<tcp_acceptor> const& listeners)
     : pool_(pool) {
   for (tcp_acceptor const& listener : listeners) listening_.push_back(listener.local_endpoint());
-  auto const& look_up = asio::use_service<os::lookup_service>(pool.loop).look_up;
   for (backend& one : pool.all) {
-    auto const found = look_up(one.address.host, one.address.port);
+    auto const found = os::look_up_now(one.address.host, one.address.port);
     if (auto const error = error_of(one, found); !error.empty()) throw std::runtime_error{error};
     one.endpoints = found.endpoints;
     entries_.emplace_back(pool.loop);

@@ -9,7 +9,6 @@
 #include <utility>
 
 #include "synod/base/chrono.hpp"
-#include "synod/base/mutant.hpp"
 
 namespace synod_proxy {
 
@@ -49,8 +48,7 @@ balancing::permit backends::pick(std::vector<std::uint32_t>& tried) {
   auto const avoided = std::span{tried}.last(std::min(tried.size(), all.size() - 1));
   balancing::permit chosen = balancing_.pick(now(), random, avoided);
   if (!has_backend(chosen)) return chosen;
-  if (avoided.size() > 1 &&
-      SYNOD_MUTANT(proxy_avoids_the_recovered, is_ejected(backend_of(chosen)), false)) {
+  if (avoided.size() > 1 && is_ejected(backend_of(chosen))) {
     std::vector<std::uint32_t> failing(avoided.begin(), avoided.end());
     std::erase_if(failing, [&](auto one) { return one != tried.back() && all[one].has_succeeded; });
     chosen = balancing_.pick(now(), random, failing);
@@ -91,8 +89,7 @@ bool backends::connect_failed(balancing::permit& call, error_code why, synod::in
     all[backend_of(call)].was_unreachable = true;
     finished(call, synod::call_outcome::failure, began);
   }
-  return SYNOD_MUTANT(proxy_refusals_are_attempts, nth < std::min(all.size(), most_refusals),
-                      false);
+  return nth < std::min(all.size(), most_refusals);
 }
 
 void backends::probe() {
@@ -104,8 +101,7 @@ void backends::probe() {
       if (is_local_shortage(wrong)) return;
       if (!wrong) one.next_probe = now() + synod::seconds(1);
       bool const was_unreachable = std::exchange(one.was_unreachable, wrong.failed());
-      if (!wrong && SYNOD_MUTANT(proxy_waits_for_the_restarted, was_unreachable, false))
-        balancing_.uneject(which, now());
+      if (!wrong && was_unreachable) balancing_.uneject(which, now());
     });
   }
 }

@@ -5,7 +5,6 @@
 #include <utility>
 
 #include "apps/proxy/gateway.hpp"
-#include "synod/base/mutant.hpp"
 
 namespace synod_proxy {
 
@@ -56,8 +55,7 @@ void exchange::limit_time() {
     if (stopped || !self || !self->then_) return;
     self->connection_->close();
     self->settle(synod::call_outcome::failure);
-    bool const is_over =
-        SYNOD_MUTANT(proxy_repeats_what_is_late, self->sent_ != 0 || self->is_sending_, false);
+    bool const is_over = self->sent_ != 0 || self->is_sending_;
     self->tell(is_over ? synod::call_failure::fatal : synod::call_failure::retryable,
                asio::error::timed_out);
   });
@@ -156,8 +154,7 @@ void exchange::stop(error_code why) {
   then_ = nullptr;
   // Who was asked first and is overtaken by a copy is slow, or hangs. If that said nothing, second
   // copies would hide a frozen backend, which then looks idle and gets ever more.
-  bool const is_overtaken =
-      SYNOD_MUTANT(proxy_copies_hide_stalls, what_->tried.size() > place_, false);
+  bool const is_overtaken = what_->tried.size() > place_;
   settle(why == asio::error::timed_out || is_overtaken ? synod::call_outcome::failure
                                                        : synod::call_outcome::cancelled);
   if (connection_) connection_->close();
@@ -167,8 +164,7 @@ void exchange::fail(error_code why, bool reached_backend) {
   if (!then_) return;
   settle(is_local_shortage(why) ? synod::call_outcome::cancelled : synod::call_outcome::failure);
   connection_.reset();
-  bool const may_repeat =
-      !reached_backend || SYNOD_MUTANT(proxy_repeats_everything, what_->is_idempotent(), true);
+  bool const may_repeat = !reached_backend || what_->is_idempotent();
   tell(may_repeat ? synod::call_failure::retryable : synod::call_failure::fatal, why);
 }
 

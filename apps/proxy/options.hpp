@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "apps/proxy/balancing.hpp"
-#include "synod/wire/peer_address.hpp"
+#include "synod/wire/detail/peer_address.hpp"
 
 namespace synod_proxy {
 

@@ -124,7 +124,7 @@ std::shared_ptr<status_pages> serve_status(proxy const& about, peer_address cons
       about.behind.loop, status_pages::host{.metrics = [&about] { return metrics(about); },
                                             .unready = [] { return std::string{}; },
                                             .page = [&about] { return status_page(about); }});
-  if (!trusts_network && !synod::runtime::is_loopback(about.behind.loop, where)) {
+  if (!trusts_network && !synod::runtime::is_loopback(where)) {
     throw std::runtime_error{"--status: " + to_text(where) +
                              " is not a loopback address, and would show the backends to anyone "
                              "who reaches it. Use loopback, or pass --trusted-network"};

@@ -5,7 +5,7 @@
 #include <chrono>
 
 #include "synod/machine/detail/append.hpp"
-#include "synod/machine/key_list.hpp"
+#include "synod/machine/detail/key_list.hpp"
 
 namespace synod_server {
 

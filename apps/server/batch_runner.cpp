@@ -4,7 +4,6 @@
 #include "apps/server/database.hpp"
 #include "apps/server/key_commands.hpp"
 #include "apps/server/lua_script.hpp"
-#include "synod/base/mutant.hpp"
 
 namespace synod_server {
 
@@ -39,7 +38,7 @@ class batch_runner {
       }
     }
     if (budget_.error() != nullptr) {
-      if (SYNOD_MUTANT(redis_limit_keeps_writes, true, false)) keys_.roll_back();
+      keys_.roll_back();
       scripts_.roll_back();
       out_.clear();
       bool const names_option =
@@ -94,7 +93,7 @@ class batch_runner {
     run_key_command({what, words, keys_, reply, max_response_bytes_});
     if (!what.has_flag("denyoom")) return;
     std::uint64_t const size = keys_.data().state_bytes();
-    if (SYNOD_MUTANT(redis_batch_ignores_quota, size > batch_.limits.quota_bytes, false)) {
+    if (size > batch_.limits.quota_bytes) {
       budget_.fail("OOM not executed: no room within --quota-mib or --disk-reserve-mib");
     }
     if (size > bytes_before_ + memory_bytes()) budget_.fail(out_of_script_memory);

@@ -28,7 +28,7 @@ inline char const* error_of(synod::call_status status, translation const& asked)
     case call_status::diverged:
       return "CORRUPT not executed now: the replicas' states have diverged; start the absent "
              "nodes, or "
-             "recover from the state that you trust (docs/divergence.md)";
+             "recover from the state that you trust (docs/data-safety.md)";
     case call_status::out_of_order:
       return "TRYAGAIN not executed: the order of this connection's commands could not be "
              "preserved";

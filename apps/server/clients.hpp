@@ -22,8 +22,8 @@
 #include "apps/server/log.hpp"
 #include "apps/server/node.hpp"
 #include "apps/server/users.hpp"
-#include "synod/wire/byte_buffer.hpp"
-#include "synod/wire/encryption.hpp"
+#include "synod/wire/detail/byte_buffer.hpp"
+#include "synod/wire/detail/encryption.hpp"
 
 namespace synod_server {
 

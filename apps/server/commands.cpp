@@ -5,7 +5,7 @@
 #include <array>
 #include <string>
 
-#include "synod/machine/glob.hpp"
+#include "synod/machine/detail/glob.hpp"
 
 namespace synod_server {
 

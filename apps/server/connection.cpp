@@ -14,8 +14,8 @@
 #include "apps/server/long_responses.hpp"
 #include "apps/server/node_commands.hpp"
 #include "synod/base/chrono.hpp"
-#include "synod/base/contract.hpp"
-#include "synod/base/protocol_version.hpp"
+#include "synod/base/detail/contract.hpp"
+#include "synod/base/detail/protocol_version.hpp"
 #include "synod/runtime/node/admission.hpp"
 
 namespace synod_server {

@@ -15,10 +15,10 @@
 #include "apps/server/database.hpp"
 #include "apps/server/resp_reader.hpp"
 #include "apps/server/transaction.hpp"
-#include "synod/base/array_queue.hpp"
+#include "synod/base/detail/array_queue.hpp"
 #include "synod/base/reply.hpp"
 #include "synod/runtime/asio/handshake_service.hpp"
-#include "synod/wire/encryption.hpp"
+#include "synod/wire/detail/encryption.hpp"
 
 namespace synod_server {
 

@@ -7,10 +7,10 @@
 #include <optional>
 
 #include "apps/server/set_options.hpp"
-#include "synod/adapters/random_bits.hpp"
-#include "synod/base/random.hpp"
+#include "synod/adapters/detail/random_bits.hpp"
+#include "synod/base/detail/random.hpp"
+#include "synod/machine/detail/session_commands.hpp"
 #include "synod/machine/kv_more_commands.hpp"
-#include "synod/machine/session_commands.hpp"
 
 namespace synod_server {
 

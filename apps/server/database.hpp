@@ -13,8 +13,8 @@
 #include "apps/server/batch.hpp"
 #include "apps/server/commands.hpp"
 #include "apps/server/resp_reply.hpp"
-#include "synod/machine/command.hpp"
-#include "synod/service/outstanding_call.hpp"
+#include "synod/machine/detail/command.hpp"
+#include "synod/service/detail/outstanding_call.hpp"
 
 namespace synod_server {
 

@@ -47,7 +47,7 @@ void run_setex(key_command const& call, std::int64_t unit_ms) {
   if (!is_date(call, given)) return void(run_translated(call));
   auto const time = read_expiry(call, given, 1);
   if (!time || !call.keys.put(call.words[1], call.words[3], call.reply)) return;
-  call.keys.expire_at(call.words[1], *time);
+  call.keys.expire_at(call.words[1], *time, false);
   call.reply.simple("OK");
 }
 
@@ -71,7 +71,7 @@ void run_set(key_command const& call) {
   if (given->nx || given->xx) plain.emplace_back(given->nx ? "nx" : "xx");
   if (given->get) plain.emplace_back("get");
   if (run_translated({call.info, plain, call.keys, call.reply})) {
-    call.keys.expire_at(call.words[1], *time);
+    call.keys.expire_at(call.words[1], *time, given->expiry.is_absolute);
   }
 }
 
@@ -85,7 +85,7 @@ void run_getex(key_command const& call) {
     if (given->has_ttl_flag) call.keys.persist(call.words[1]);
   } else if (auto const time = read_expiry(call, given->expiry, 1)) {
     call.reply.bulk(*value);
-    call.keys.expire_at(call.words[1], *time);
+    call.keys.expire_at(call.words[1], *time, given->expiry.is_absolute);
   }
 }
 
@@ -110,7 +110,7 @@ void run_expire(key_command const& call, std::int64_t unit_ms, bool is_absolute)
   std::int64_t const current = call.keys.expiry_of(call.words[1]).value_or(INT64_MAX);
   bool const is_skipped = !call.keys.get(call.words[1]) || (current == INT64_MAX ? xx : nx) ||
                           (gt && *time <= current) || (lt && *time >= current);
-  if (!is_skipped) call.keys.expire_at(call.words[1], *time);
+  if (!is_skipped) call.keys.expire_at(call.words[1], *time, is_absolute);
   call.reply.integer(is_skipped ? 0 : 1);
 }
 

@@ -4,7 +4,6 @@
 #include <algorithm>
 
 #include "apps/server/database.hpp"
-#include "synod/base/mutant.hpp"
 #include "synod/machine/kv_more_commands.hpp"
 
 namespace synod_server {
@@ -16,8 +15,7 @@ namespace {
 namespace machine = synod::machine;
 using machine::kv_verb;
 
-// Replicated time never gets this far. A deadline from here on holds a Unix time in milliseconds.
-constexpr std::uint64_t far_future = std::uint64_t{3} << 62;
+constexpr std::uint64_t far_future = machine::detail::first_date;
 constexpr std::int64_t latest_date_ms = (std::int64_t{1} << 62) - 2;
 
 kv_verb kv_verb_of(std::span<std::byte const> entry) { return static_cast<kv_verb>(entry.front()); }
@@ -48,6 +46,12 @@ bool has_written(kv_verb what, std::span<std::byte const> response) {
 
 }  // namespace
 
+std::optional<std::int64_t> calendar_ms() noexcept {
+  auto const date = static_cast<std::int64_t>(synod::detail::current_date.unix_ms);
+  return date != 0 && !synod::detail::current_date.stands_still ? std::optional{date}
+                                                                : std::nullopt;
+}
+
 bool writes_watched_key(std::span<std::byte const> entry, machine::kv const& watches) {
   bool found = false;
   for_each_target(entry, [&](std::string_view key) {
@@ -76,7 +80,7 @@ std::span<std::byte const> keyspace::apply(std::span<std::byte const> entry) {
   });
   auto const response = first(kv_.apply({}, entry, buffer));
   budget_.charge((entry.size() + response.size()) / step_budget::bytes_per_step);
-  if (SYNOD_MUTANT(redis_write_keeps_watch, has_written(what, response), false)) {
+  if (has_written(what, response)) {
     for_each_target(entry, [&](std::string_view key) { watches_.erase(key); });
   }
   return response;
@@ -87,7 +91,7 @@ std::optional<std::int64_t> keyspace::far_ttl_ms(std::span<std::byte const> entr
   auto const* const found = key ? keys_.find(text_of_bytes(*key)) : nullptr;
   if (found == nullptr || found->deadline().value_or(synod::instant{}).ns < far_future)
     return std::nullopt;
-  return unix_ms_of(*found->deadline()) - now_ms();
+  return unix_ms_of(*found->deadline()) - calendar_ms().value_or(now_ms());
 }
 
 std::uint64_t keyspace::search_cost(std::span<std::byte const> entry) const {
@@ -168,8 +172,10 @@ bool keyspace::fits_ttl(std::int64_t time) const noexcept {
   return time <= now_ms() + INT64_MAX / ns_of_millisecond;
 }
 
-void keyspace::expire_at(std::string_view key, std::int64_t time) {
-  if (!fits_ttl(time)) {
+void keyspace::expire_at(std::string_view key, std::int64_t time, bool is_absolute) {
+  auto const today = is_absolute ? calendar_ms() : std::nullopt;
+  if (today && time <= *today) return void(run(machine::kv_expire{bytes_of(key), 0}));
+  if (today || !fits_ttl(time)) {
     run(machine::kv_expire{bytes_of(key), INT64_MAX});
     return keys_.set_deadline(
         key, {far_future + static_cast<std::uint64_t>(std::min(time, latest_date_ms))});
@@ -196,8 +202,7 @@ bool keyspace::is_unchanged(std::string_view key, std::int64_t since_index) cons
   if (found == nullptr) return false;
   std::string_view const state = text_of_bytes(found->value());
   bool const exists = keys_.find(key) != nullptr;
-  return SYNOD_MUTANT(redis_expiry_keeps_watch, state.starts_with(exists ? '+' : '-'), true) &&
-         SYNOD_MUTANT(redis_watch_revives, integer_in(state.substr(1)) <= since_index, true);
+  return state.starts_with(exists ? '+' : '-') && integer_in(state.substr(1)) <= since_index;
 }
 
 }  // namespace synod_server

@@ -15,6 +15,10 @@ namespace synod_server {
 /// Whether a `kv` command may store a value or a TTL under a key that is in `watches`.
 bool writes_watched_key(std::span<std::byte const> entry, synod::machine::kv const& watches);
 
+/// The date that the leader has logged. None while a node of 0.3.0 could not read it, or while it
+/// is known to be in the future.
+std::optional<std::int64_t> calendar_ms() noexcept;
+
 /// For each watched key, `watches` holds whether it existed, and the log index since which it is
 /// unchanged. A write erases that record; deletion and expiry show as a change of existence.
 /// Nothing is stored per client, so nothing needs cleaning up after a client or node dies.
@@ -40,8 +44,8 @@ class keyspace {
   std::optional<std::int64_t> expiry_of(std::string_view key) const;
   /// Before protocol 9, TTLs have 63 bits of nanoseconds.
   bool can_expire_at(std::int64_t time) const noexcept;
-  /// A time in the past deletes the key.
-  void expire_at(std::string_view key, std::int64_t time);
+  /// A time in the past deletes the key. An absolute one also arrives while no node leads.
+  void expire_at(std::string_view key, std::int64_t time, bool is_absolute);
   void persist(std::string_view key);
 
   void watch(argument_list names, synod::log_index now, std::uint32_t max_mib);

@@ -7,7 +7,7 @@
 #include <cstring>
 
 #include "apps/server/lua_sandbox.hpp"
-#include "synod/base/contract.hpp"
+#include "synod/base/detail/contract.hpp"
 
 namespace synod_server::lua {
 

@@ -6,8 +6,7 @@
 #include <cstring>
 
 #include "apps/server/lua_math.hpp"
-#include "synod/base/mutant.hpp"
-#include "synod/base/random.hpp"
+#include "synod/base/detail/random.hpp"
 
 static_assert(LUA_VERSION_NUM == 501, "Redis scripts are Lua 5.1");
 
@@ -106,7 +105,7 @@ void sandbox::run(lua_CFunction body, void* context, step_budget& budget,
     if (lua_cpcall(state_, body, nullptr) != 0) budget_->fail(out_of_script_memory);
   }
   portable_pow_budget = nullptr;
-  if (SYNOD_MUTANT(lua_keeps_state, true, budget_->error() != nullptr)) heap_.restore();
+  heap_.restore();
 }
 
 void sandbox::charge(std::uint64_t steps) {

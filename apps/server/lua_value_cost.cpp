@@ -8,7 +8,7 @@
 #include <cstring>
 
 #include "apps/server/lua_sandbox.hpp"
-#include "synod/base/random.hpp"
+#include "synod/base/detail/random.hpp"
 
 namespace synod_server::lua {
 

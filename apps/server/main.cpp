@@ -14,7 +14,7 @@
 #include "apps/server/make_service.hpp"
 #include "apps/server/options.hpp"
 #include "apps/server/users.hpp"
-#include "synod/adapters/random_bits.hpp"
+#include "synod/adapters/detail/random_bits.hpp"
 #include "synod/service/detail/metrics_writer.hpp"
 
 namespace {

@@ -13,7 +13,7 @@
 #include "apps/server/backup_command.hpp"
 #include "apps/server/clients.hpp"
 #include "apps/text/escape.hpp"
-#include "synod/quorum/print_membership.hpp"
+#include "synod/quorum/detail/print_membership.hpp"
 #include "synod/text.hpp"
 #include "synod/version.hpp"
 

@@ -25,7 +25,7 @@ std::size_t redis_machine::apply_batch(synod::log_index index, bytes_view entry,
                                        std::span<std::byte> out) {
   auto const batch = decode_batch(entry);
   if (!batch) return keys_.apply(index, entry, out);  // which rejects it
-  observe_wall_clock(batch->unix_ms);
+  observe_wall_clock(calendar_ms().value_or(batch->unix_ms));
   // Parts whose node has died are dropped once no request timeout can still be running.
   constexpr std::uint64_t part_ttl_ns = synod::seconds(600).ns;
   undoable_table{parts_}.evict_down_to(0, {now().ns - std::min(now().ns, part_ttl_ns)});

@@ -20,6 +20,8 @@ class redis_machine {
   using bytes_view = std::span<std::byte const>;
 
  public:
+  static constexpr auto synod_date_use = synod::detail::date_use::deadlines;
+
   /// A snapshot is `batch_tag`, the epoch, the scripts and the watches (each a `kv` snapshot
   /// preceded by its length), and the snapshot of the keys. With the parts of unfinished
   /// transactions, the tag is `parts_tag`, and they follow the watches in the same way.

@@ -48,8 +48,6 @@ class resp_reader {
   std::string const& problem() const noexcept { return problem_; }
   /// How long `unread` must be to go on, as far as that is known; at least one more byte.
   std::size_t needed() const noexcept { return needed_; }
-  /// Nothing of a request has arrived.
-  bool between_requests() const noexcept { return stage_ == stage::start && seen_ == 0; }
   /// Allocated bytes.
   std::size_t memory() const noexcept {
     return words_.capacity() * sizeof(word) + unquoted_.capacity();

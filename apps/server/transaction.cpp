@@ -5,7 +5,7 @@
 
 #include "apps/server/clients.hpp"
 #include "apps/server/own_commands.hpp"
-#include "synod/machine/key_list.hpp"
+#include "synod/machine/detail/key_list.hpp"
 
 namespace synod_server {
 

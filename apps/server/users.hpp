@@ -16,7 +16,7 @@
 #include "apps/server/log.hpp"
 #include "apps/server/users_file.hpp"
 #include "synod/adapters/detail/file_version.hpp"
-#include "synod/base/time.hpp"
+#include "synod/base/detail/time.hpp"
 #include "synod/resilience/token_bucket.hpp"
 
 namespace synod_server {

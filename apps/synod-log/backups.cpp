@@ -95,6 +95,8 @@ void backup_commands::restore() const {
             << " as a new cluster. Start it with peers " << ::text::escaped(node_)
             << " and protocol " << info.protocol
             << ", then let other nodes join. Restore on no other node.\n"
+            << "Its --cluster is " << ::text::escaped(cluster_)
+            << ". A backup does not record the name: for another, restore with --cluster.\n"
             << tool::era_report(era_) << '\n';
 }
 

@@ -7,7 +7,7 @@
 #include <string>
 
 #include "synod/runtime/shard/log/log_replay.hpp"
-#include "synod/store/log_identity.hpp"
+#include "synod/store/detail/log_identity.hpp"
 
 namespace synod_log {
 

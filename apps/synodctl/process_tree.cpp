@@ -47,6 +47,23 @@ std::optional<process> read_process(std::string const& id) {
   return found;
 }
 
+/// With `hidepid`, /proc lacks a set-ID process, although it may be signalled.
+bool is_hidden(pid_t id) { return !read_process(std::to_string(id)) && ::getpgid(id) >= 0; }
+
+std::vector<pid_t> hidden_children(pid_t parent) {
+  std::vector<pid_t> hidden;
+  std::error_code missing;
+  for (std::filesystem::directory_iterator at{"/proc/" + std::to_string(parent) + "/task", missing},
+       end;
+       at != end; at.increment(missing)) {
+    std::ifstream children{at->path() / "children"};
+    for (pid_t each = 0; children >> each;) {
+      if (is_hidden(each)) hidden.push_back(each);
+    }
+  }
+  return hidden;
+}
+
 }  // namespace
 
 void adopt_orphans() {
@@ -78,11 +95,19 @@ std::vector<pid_t> process_tree::members() const {
       children.emplace(found->parent, *found);
   }
   std::vector<pid_t> all;
-  if (children.empty() && command != 0 && ::getpgid(command) >= 0) all.push_back(command);
-  for (std::vector<pid_t> parents{::getpid()}; !parents.empty();) {
-    auto const next = children.extract(parents.back());
+  std::vector<pid_t> parents{::getpid()};
+  auto const add_hidden = [&](pid_t id) {
+    if (std::ranges::count(all, id) != 0 || std::ranges::count(foreign_, id) != 0) return;
+    all.push_back(id);
+    parents.push_back(id);
+  };
+  if (command != 0 && is_hidden(command)) add_hidden(command);
+  while (!parents.empty()) {
+    pid_t const parent = parents.back();
+    auto const next = children.extract(parent);
     if (!next) {
       parents.pop_back();
+      std::ranges::for_each(hidden_children(parent), add_hidden);
       continue;
     }
     if (next.mapped().runs) all.push_back(next.mapped().id);
@@ -118,7 +143,8 @@ bool is_daemon(pid_t id, pid_t session) {
     return unreadable || target == "/dev/null";
   };
   pid_t const own = ::getsid(id);
-  return own >= 0 && own != session && is_given_up("0") && is_given_up("1") && is_given_up("2");
+  return own >= 0 && own != session && !is_hidden(id) && is_given_up("0") && is_given_up("1") &&
+         is_given_up("2");
 }
 
 std::string describe(std::vector<pid_t> const& processes) {

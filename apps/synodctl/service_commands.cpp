@@ -265,6 +265,40 @@ void transfer(session const& in, service_arguments const& given) {
   in.record({{"leader", given.node != 0 ? given.node : confirmed_status(in, cluster).leader}});
 }
 
+void show_upgrade(session const& in) {
+  auto const status = status_of(in);
+  synod::upgrade_status const& now = status.upgrade;
+  if (now.nodes.empty())
+    throw failure{"upgrade: this service reports no versions of its state machine"};
+  table::writer out = in.rows({{"node"},
+                               {"version"},
+                               {"in_force"},
+                               {"program"},
+                               {"holds_upgrades"},
+                               {"upgrade"},
+                               {"state"}});
+  for (synod::node_program const& one : now.nodes) {
+    bool const is_up = std::ranges::any_of(status.members, [&](synod::member_status const& each) {
+      return each.id == one.id && each.is_connected;
+    });
+    out.row({one.id, std::uint64_t{one.version}, std::uint64_t{now.version},
+             one.is_newer ? "newer" : "current", one.holds_upgrades ? "yes" : "no",
+             name_of(now.phase), is_up ? "up" : "down"});
+  }
+  out.end();
+}
+
+void finalize_upgrade(session const& in) {
+  call_status const status = synod::admin{in.client_options()}.finalize_upgrade().status();
+  if (status == call_status::too_few_nodes)
+    throw failure{"upgrade finalize: a node is down; start or replace it"};
+  if (status == call_status::not_understood)
+    throw failure{
+        "upgrade finalize: some nodes do not run the newer program; see `synodctl upgrade`"};
+  if (status != call_status::done) fail("upgrade finalize", status);
+  show_upgrade(in);
+}
+
 void show_limits(session const& in) {
   auto const all = need(synod::admin{in.client_options()}.limits(), "limits");
   table::writer out = in.rows({{"name"}, {"value"}, {"minimum"}, {"maximum"}});
@@ -325,6 +359,12 @@ void add_service_commands(CLI::App& line, session& in) {
   leader->add_option("ID", given->node, "the next leader; default: any other voter");
   leader->add_option("--shard", given->shard, "the shard, in a sharded service");
   in.on(leader, [&in, given] { transfer(in, *given); });
+
+  CLI::App* const upgrade =
+      line.add_subcommand("upgrade", "show each node's version of the state machine");
+  in.on(upgrade, [&in] { show_upgrade(in); });
+  in.on(upgrade->add_subcommand("finalize", "put a held upgrade in force, which ends rollback"),
+        [&in] { finalize_upgrade(in); });
 
   CLI::App* const limits = line.add_subcommand("limits", "list or set the replicated limits");
   in.on(limits, [&in] { show_limits(in); });

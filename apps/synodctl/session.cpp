@@ -46,10 +46,11 @@ void fail(std::string const& what, synod::call_status why, int exit_code) {
       {over_quota,
        "the state has reached its quota; delete data, or raise the quota of every node"},
       {permission_denied,
-       "permission denied to this certificate; the node's audit line says what it lacks"},
+       "permission denied: --cluster or the TLS options are wrong, or the node's audit line says "
+       "what this certificate lacks"},
       {not_understood,
        "some node runs an older release or another state machine, or has not started since an "
-       "upgrade"}};
+       "upgrade, or an upgrade is held; see `synodctl upgrade`"}};
   auto const own = in_our_terms.find(why);
   if (why == invalid_argument || why == invalid_ttl || why == name_too_long) exit_code = 2;
   std::string reason = own != in_our_terms.end() ? own->second : name_of(why);

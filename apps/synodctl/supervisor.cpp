@@ -284,7 +284,10 @@ supervisor::supervisor(job const& what) {
   if (!receive(socket_, known_))
     throw std::system_error(ECHILD, std::generic_category(), "the supervisor did not start");
   std::array<char, 2> ready{};
-  receive(sentinel_socket_, ready);  // fails without /bin/sh; the rest works regardless
+  if (!receive(sentinel_socket_, ready)) {
+    say("cannot run /bin/sh: a signal to the process group reaches the command twice, and its "
+        "descendants survive if both synodctl processes are killed");
+  }
 }
 
 supervisor::~supervisor() {

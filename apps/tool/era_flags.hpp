@@ -6,7 +6,7 @@
 #include <cstdint>
 #include <string>
 
-#include "synod/service/era_options.hpp"
+#include "synod/service/detail/era_options.hpp"
 
 namespace tool {
 

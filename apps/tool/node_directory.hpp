@@ -13,9 +13,9 @@
 #include <vector>
 
 #include "apps/tool/files.hpp"
-#include "synod/adapters/files/data_log.hpp"
-#include "synod/adapters/files/shared_log.hpp"
-#include "synod/adapters/random_bits.hpp"
+#include "synod/adapters/detail/random_bits.hpp"
+#include "synod/adapters/files/detail/data_log.hpp"
+#include "synod/adapters/files/detail/shared_log.hpp"
 
 namespace tool {
 

@@ -10,7 +10,7 @@
 
 #include "benchmarks/cluster.hpp"
 #include "benchmarks/peers/log_rounds.hpp"
-#include "synod/net/loopback.hpp"
+#include "synod/net/detail/loopback.hpp"
 #include "synod/raft.hpp"
 #include "synod/replica/core_host.hpp"
 #include "synod/store/memory_log.hpp"

@@ -13,7 +13,7 @@
 #include "benchmarks/width/width.hpp"
 #include "synod/balance.hpp"
 #include "synod/balance/hash_balancer.hpp"
-#include "synod/base/random.hpp"
+#include "synod/base/detail/random.hpp"
 #include "synod/ring/bounded.hpp"
 #include "synod/ring/hash_ring.hpp"
 #include "synod/ring/shared_loads.hpp"

@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "benchmarks/width/width.hpp"
-#include "synod/base/random.hpp"
+#include "synod/base/detail/random.hpp"
 #include "synod/quorum.hpp"
 #include "synod/quorum/quorum_expression.hpp"
 #include "synod/quorum/typed_tally.hpp"

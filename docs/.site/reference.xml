@@ -5,7 +5,6 @@
     <tab type="user" url="../index.html" title="Guides"/>
     <tab type="mainpage" title="Reference"/>
     <tab type="modules" title="Modules"/>
-    <tab type="filelist" title="Headers"/>
   </navindex>
   <group>
     <briefdescription visible="yes"/>

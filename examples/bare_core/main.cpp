@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSL-1.0
-// docs/bare-core.md: an election, a failover, a snapshot, restarts and a membership change.
+// docs/custom-policies.md: an election, a failover, a snapshot, restarts and a membership change.
 #include <cstdint>
 #include <cstdlib>
 #include <iostream>

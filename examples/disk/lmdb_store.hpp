@@ -14,6 +14,7 @@
 #include <stdexcept>
 #include <string>
 #include <string_view>
+#include <utility>
 
 #include "calls.hpp"
 #include "synod/disk_machine.hpp"
@@ -64,7 +65,7 @@ class lmdb_store : public synod::disk_machine {
   }
   void sync() override {}  // every commit has synced
   std::unique_ptr<synod::disk_view> freeze() override {
-    return std::make_unique<view>(env_.get(), records_);
+    return std::make_unique<view>(env_.get(), records_, open_views_);
   }
   void clear() override { check(mdb_drop(open_.get(), records_, 0)); }
   void load(std::string_view key, std::string_view value) override {
@@ -75,10 +76,12 @@ class lmdb_store : public synod::disk_machine {
     check(mdb_stat(open_.get(), records_, &pages));
     return (pages.ms_branch_pages + pages.ms_leaf_pages + pages.ms_overflow_pages) * pages.ms_psize;
   }
-  /// The file never shrinks. Its free pages count half, since a view may still read some.
+  /// The file never shrinks. Its free pages count half, since a large value needs adjacent ones.
+  /// While a view is open they do not count: no page that is freed meanwhile can be used again.
   std::uint64_t available_bytes() {
     std::uint64_t const file = std::filesystem::file_size(directory_ + "/data.mdb");
-    std::uint64_t const reusable = file - std::min(file, size_bytes());
+    std::uint64_t const reusable =
+        open_views_.use_count() > 1 ? 0 : file - std::min(file, size_bytes());
     return std::min<std::uint64_t>(std::filesystem::space(directory_).available, map_bytes - file) +
            reusable / 2;
   }
@@ -89,7 +92,8 @@ class lmdb_store : public synod::disk_machine {
 
   class view final : public synod::disk_view {
    public:
-    view(MDB_env* env, MDB_dbi table) : reader_(begin(env, MDB_RDONLY)), table_(table) {}
+    view(MDB_env* env, MDB_dbi table, std::shared_ptr<void> counter)
+        : counter_(std::move(counter)), reader_(begin(env, MDB_RDONLY)), table_(table) {}
 
     void scan(visitor const& visit) override {
       MDB_cursor* opened = nullptr;
@@ -101,6 +105,7 @@ class lmdb_store : public synod::disk_machine {
     }
 
    private:
+    std::shared_ptr<void> counter_;
     transaction reader_;
     MDB_dbi table_;
   };
@@ -142,6 +147,7 @@ class lmdb_store : public synod::disk_machine {
   transaction open_{nullptr, mdb_txn_abort};
   MDB_dbi records_ = 0;
   MDB_dbi own_ = 0;
+  std::shared_ptr<void> open_views_ = std::make_shared<char>();  // each view has a copy
 };
 
 }  // namespace example

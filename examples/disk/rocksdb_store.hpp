@@ -4,6 +4,7 @@
 
 #include <rocksdb/db.h>
 #include <rocksdb/utilities/write_batch_with_index.h>
+#include <rocksdb/version.h>
 
 #include <cstdint>
 #include <filesystem>
@@ -28,9 +29,13 @@ class rocksdb_store : public synod::disk_machine {
     options.write_buffer_size = 32 << 20;
     // After a crash, keep a prefix of the commits.
     options.wal_recovery_mode = rocksdb::WALRecoveryMode::kPointInTimeRecovery;
+#if ROCKSDB_MAJOR >= 11
+    check(rocksdb::DB::Open(options, directory, &db_));
+#else
     rocksdb::DB* opened = nullptr;
     check(rocksdb::DB::Open(options, directory, &opened));
     db_.reset(opened);
+#endif
     if (auto const counted = read("bytes")) {
       bytes_ = std::stoull(*counted);
     } else {  // a new or an adopted database

@@ -4,6 +4,7 @@
 
 #include <sqlite3.h>
 
+#include <algorithm>
 #include <cstdint>
 #include <filesystem>
 #include <functional>
@@ -13,6 +14,7 @@
 #include <stdexcept>
 #include <string>
 #include <string_view>
+#include <utility>
 
 #include "calls.hpp"
 #include "synod/disk_machine.hpp"
@@ -56,6 +58,7 @@ class sqlite_connection {
         [&](std::string_view value, std::string_view) { return found = value, false; });
     return found;
   }
+  bool has_transaction() const { return sqlite3_get_autocommit(db_.get()) == 0; }
 
  private:
   int check(int status) const {
@@ -73,6 +76,7 @@ class sqlite_store : public synod::disk_machine {
   explicit sqlite_store(std::string const& directory) : file_(file_in(directory)), db_(file_) {
     db_.run("PRAGMA journal_mode = WAL");  // so that views and commits do not block each other
     db_.run("PRAGMA synchronous = FULL");
+    db_.run("PRAGMA secure_delete = OFF");  // otherwise each freed page goes through the WAL
     db_.run("PRAGMA journal_size_limit = 8000000");
     db_.run("BEGIN");
     db_.run("CREATE TABLE IF NOT EXISTS records (key BLOB PRIMARY KEY, value BLOB)");
@@ -87,39 +91,50 @@ class sqlite_store : public synod::disk_machine {
     load(call.key, value);
     return value.size();
   }
-  void apply(erase const& call) { db_.run("DELETE FROM records WHERE key = ?", {call.key}); }
+  void apply(erase const& call) {
+    transaction().run("DELETE FROM records WHERE key = ?", {call.key});
+  }
   std::optional<std::string> query(get const& call) const {
-    return db_.first("SELECT value FROM records WHERE key = ?", {call.key});
+    return transaction().first("SELECT value FROM records WHERE key = ?", {call.key});
   }
 
   std::string checkpoint() override {
     return db_.first("SELECT value FROM checkpoint").value_or("");
   }
   void commit(std::string_view bytes) override {
-    db_.run("REPLACE INTO checkpoint VALUES (1, ?)", {bytes});
+    transaction().run("REPLACE INTO checkpoint VALUES (1, ?)", {bytes});
     db_.run("COMMIT");
     db_.run("BEGIN");
   }
   void sync() override {}  // every commit has synced
-  std::unique_ptr<synod::disk_view> freeze() override { return std::make_unique<view>(file_); }
-  void clear() override { db_.run("DELETE FROM records"); }
+  std::unique_ptr<synod::disk_view> freeze() override {
+    return std::make_unique<view>(file_, open_views_);
+  }
+  void clear() override { transaction().run("DELETE FROM records"); }
   void load(std::string_view key, std::string_view value) override {
-    db_.run("REPLACE INTO records VALUES (?, ?)", {key, value});
+    transaction().run("REPLACE INTO records VALUES (?, ?)", {key, value});
   }
   std::uint64_t size_bytes() override {
     return (pragma("PRAGMA page_count") - pragma("PRAGMA freelist_count")) *
            pragma("PRAGMA page_size");
   }
-  /// The file never shrinks, but its free pages are used again.
+  /// The file never shrinks, but its free pages are used again. While a view is open, all writes
+  /// accumulate in the WAL, which cannot use them. Its new pages need room in the file too.
   std::uint64_t available_bytes() const {
-    return std::filesystem::space(file_).available +
-           pragma("PRAGMA freelist_count") * pragma("PRAGMA page_size");
+    std::uint64_t const page = pragma("PRAGMA page_size");
+    std::uint64_t const reusable =
+        open_views_.use_count() > 1 ? 0 : pragma("PRAGMA freelist_count") * page;
+    std::uint64_t const file = std::filesystem::file_size(file_);
+    std::uint64_t const growth = std::max(file, pragma("PRAGMA page_count") * page) - file;
+    return std::max<std::uint64_t>(std::filesystem::space(file_).available + reusable, growth) -
+           growth;
   }
 
  private:
   class view final : public synod::disk_view {
    public:
-    explicit view(std::string const& file) : reader_(file) {
+    view(std::string const& file, std::shared_ptr<void> counter)
+        : counter_(std::move(counter)), reader_(file) {
       reader_.run("BEGIN");
       reader_.run("SELECT 1 FROM checkpoint");  // the first read fixes what it sees
     }
@@ -128,9 +143,16 @@ class sqlite_store : public synod::disk_machine {
     }
 
    private:
+    std::shared_ptr<void> counter_;
     sqlite_connection reader_;
   };
 
+  /// After some errors, even of a read, SQLite rolls back and then commits each statement. A node
+  /// continues after a failed query, so it would store a checkpoint without its writes.
+  sqlite_connection const& transaction() const {
+    if (!db_.has_transaction()) throw std::runtime_error("SQLite has rolled back the transaction");
+    return db_;
+  }
   std::uint64_t pragma(char const* sql) const { return std::stoull(db_.first(sql).value_or("0")); }
   static std::string file_in(std::string const& directory) {
     std::filesystem::create_directories(directory);
@@ -139,6 +161,7 @@ class sqlite_store : public synod::disk_machine {
 
   std::string file_;
   sqlite_connection db_;
+  std::shared_ptr<void> open_views_ = std::make_shared<char>();  // each view has a copy
 };
 
 }  // namespace example

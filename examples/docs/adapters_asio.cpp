@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSL-1.0
-// The snippets of docs/adapters-asio.md: two nodes on loopback that greet each other.
+// The snippets of docs/replica.md: two nodes on loopback that greet each other.
 #include <boost/asio/io_context.hpp>
 #include <chrono>
 #include <cstdint>

@@ -1,4 +1,4 @@
-// The snippets of docs/byte-machines.md.
+// The snippets of docs/replica.md.
 #include <array>
 #include <iostream>
 #include <string_view>

@@ -1,4 +1,4 @@
-// The snippets of docs/protocols.md: a counter whose nodes agree by Paxos.
+// The snippets of docs/service.md: a counter whose nodes agree by Paxos.
 #include "synod/paxos.hpp"
 
 #include <array>

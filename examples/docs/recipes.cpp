@@ -1,4 +1,4 @@
-// The snippets of docs/recipes.md: the machines of examples/machines/, each as a service.
+// The snippets of docs/state-machines.md: the machines of examples/machines/, each as a service.
 #include <atomic>
 #include <iostream>
 #include <string>

@@ -1,4 +1,4 @@
-// The snippets of docs/ring-layouts.md.
+// The snippets of docs/placements.md.
 #include <array>
 #include <cstdint>
 #include <iostream>

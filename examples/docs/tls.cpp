@@ -1,4 +1,4 @@
-// The snippets of docs/tls.md: a service and its client, with the certificates that the page makes.
+// The snippets of docs/security.md: a service and its client, with the page's certificates.
 #include "synod/tls.hpp"
 
 #include <iostream>

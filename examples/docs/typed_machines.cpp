@@ -8,6 +8,7 @@
 
 #include "examples/machines/accounts.hpp"
 #include "synod/local_cluster.hpp"
+#include "synod/machine/calendar.hpp"
 #include "synod/machine/cow_map.hpp"
 #include "synod/sim/machine_laws.hpp"
 
@@ -100,6 +101,30 @@ struct notice_board {
   void expire(synod::instant) { text.clear(); }
 };
 // end ends
+
+// begin calendar
+struct open_sale {
+  synod::calendar_time ends;
+};
+struct is_on_sale {};
+
+struct sale {
+  using calls = synod::calls<open_sale, is_on_sale>;
+  static constexpr synod::calendar calendar{};
+  std::optional<synod::calendar_time> ends;
+
+  void apply(open_sale const& call) { ends = call.ends; }
+  bool query(is_on_sale const&) const { return ends && calendar.now() < *ends; }
+
+  std::optional<synod::instant> next_deadline() const {
+    if (!ends) return {};
+    return calendar.deadline(*ends);
+  }
+  void expire(synod::instant) {
+    if (ends && *ends <= calendar.now()) ends.reset();
+  }
+};
+// end calendar
 
 int main() {
   // begin cluster

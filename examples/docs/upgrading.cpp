@@ -50,6 +50,29 @@ struct accounts {
 };
 // end machine
 
+// begin migrate
+struct item {
+  std::int64_t count = 0;
+  std::int32_t dollars = 0;  // unused from version 1 on
+  std::int64_t cents = 0;    // new: at the end
+};
+struct read_cents {
+  std::string name;
+};
+
+struct inventory {
+  static constexpr std::uint32_t version = 1;
+  using calls = synod::calls<read_cents>;
+  std::map<std::string, item> items{{"bolt", {10, 2}}};
+
+  void migrate(synod::migration_step const& step) {
+    if (step.version != 1) return;
+    for (auto& [name, each] : items) each.cents = std::int64_t{100} * each.dollars;
+  }
+  std::int64_t query(read_cents const& read) const { return items.at(read.name).cents; }
+};
+// end migrate
+
 int main() {
   // begin simulate
   auto const any_call = [](synod::splitmix64& random) -> std::variant<deposit, close_account> {
@@ -75,5 +98,6 @@ int main() {
     replayed.apply(synod::context{}, std::as_bytes(std::span{command}), {});
   bool const is_unchanged = replayed.value().held.at("ann") == 100;
   // end golden
-  return result && is_unchanged ? 0 : 1;
+  bool const is_migrated = synod::typed_machine<inventory>{}.value().query({"bolt"}) == 200;
+  return result && is_unchanged && is_migrated ? 0 : 1;
 }

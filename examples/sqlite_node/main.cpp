@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSL-1.0
-// One process of a replicated map on the bare Raft core; see docs/bare-core.md.
+// One process of a replicated map on the bare Raft core; see docs/custom-policies.md.
 #include <arpa/inet.h>
 #include <poll.h>
 #include <unistd.h>

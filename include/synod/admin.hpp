@@ -17,8 +17,8 @@
 
 #include "synod/adapters/asio/detail/plain_admin.hpp"
 #include "synod/adapters/asio/detail/sharded_admin.hpp"
-#include "synod/base/abi.hpp"
-#include "synod/shard/service_status.hpp"
+#include "synod/base/detail/abi.hpp"
+#include "synod/shard/detail/service_status.hpp"
 
 namespace synod::inline SYNOD_ABI {
 
@@ -74,6 +74,15 @@ class admin {
   reply<void> transfer_leadership(std::uint64_t to, std::optional<std::uint32_t> shard = {}) {
     call_status const why = connect();
     return why == call_status::done ? backend_->transfer_leadership(to, shard) : why;
+  }
+
+  /// Puts a held upgrade in force (`service_options::holds_upgrades`), which ends rollback. It is
+  /// done if there is no upgrade. `not_understood`: some node does not run the newer program yet.
+  /// `too_few_nodes`: a node of a sharded service is down.
+  reply<void> finalize_upgrade() {
+    call_status const why = connect();
+    return why == call_status::done ? runtime::finalize_upgrade_of(*backend_, options_.call_timeout)
+                                    : why;
   }
 
   /// See `list_limits` and `set_limit`.

@@ -2,15 +2,15 @@
 // Runs the coordination handles on a system of your own. See docs/custom-backends.md.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include "synod/base/detail/supported_system.hpp"
 #if SYNOD_SUPPORTED_SYSTEM
-
-#include "synod/base/detail/suspend_macros.inc"
 
 #include <memory>
 #include <utility>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/coordination/counter.hpp"
 #include "synod/coordination/election.hpp"
 #include "synod/coordination/instance_feed.hpp"
@@ -77,6 +77,6 @@ struct connection {
 
 }  // namespace synod::inline SYNOD_ABI::backends
 
-#include "synod/base/detail/restore_macros.inc"
-
 #endif
+
+#include "synod/base/detail/restore_macros.inc"

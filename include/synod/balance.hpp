@@ -5,16 +5,18 @@
 // placement of ring/.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include "synod/balance/aperture.hpp"
 #include "synod/balance/backend.hpp"
 #include "synod/balance/balancer.hpp"
+#include "synod/balance/detail/print.hpp"
 #include "synod/balance/earliest_deadline.hpp"
 #include "synod/balance/least_request.hpp"
 #include "synod/balance/load_balancer.hpp"
 #include "synod/balance/peak_ewma.hpp"
 #include "synod/balance/policy.hpp"
 #include "synod/balance/power_of_two.hpp"
-#include "synod/balance/print.hpp"
 #include "synod/balance/reported_weight.hpp"
 #include "synod/balance/round_robin.hpp"
 #include "synod/balance/slow_start.hpp"
@@ -23,3 +25,5 @@
 #include "synod/balance/uniform_random.hpp"
 #include "synod/balance/weighted_random.hpp"
 #include "synod/balance/zone_load.hpp"
+
+#include "synod/base/detail/restore_macros.inc"

@@ -2,10 +2,10 @@
 // The conformance suite for backends. It needs no test framework.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include "synod/base/detail/supported_system.hpp"
 #if SYNOD_SUPPORTED_SYSTEM
-
-#include "synod/base/detail/suspend_macros.inc"
 
 #include <cstdint>
 #include <exception>
@@ -13,11 +13,11 @@
 #include <string>
 #include <vector>
 
-#include "synod/adapters/conformance/backend_report.hpp"
+#include "synod/adapters/conformance/detail/backend_report.hpp"
 #include "synod/adapters/conformance/detail/handle_checks.hpp"
 #include "synod/adapters/conformance/detail/lock_checks.hpp"
 #include "synod/adapters/conformance/detail/routine_checks.hpp"
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 
 namespace synod::inline SYNOD_ABI {
 
@@ -99,6 +99,6 @@ inline backend_report check_backend(test_server const& server, check_options con
 
 }  // namespace synod::inline SYNOD_ABI
 
-#include "synod/base/detail/restore_macros.inc"
-
 #endif
+
+#include "synod/base/detail/restore_macros.inc"

@@ -15,16 +15,16 @@
 #include <string>
 #include <utility>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/runtime/asio/start_client.hpp"
 #include "synod/runtime/calls/client_calls.hpp"
-#include "synod/service/byte_calls.hpp"
-#include "synod/service/call_type.hpp"
+#include "synod/service/detail/byte_calls.hpp"
+#include "synod/service/detail/call_type.hpp"
 #include "synod/service/detail/erased_machine.hpp"
+#include "synod/service/detail/limits.hpp"
+#include "synod/service/detail/service_options.hpp"
 #include "synod/service/future.hpp"
-#include "synod/service/limits.hpp"
 #include "synod/service/replicated.hpp"
-#include "synod/service/service_options.hpp"
 
 #if !defined(SYNOD_SEPARATE_COMPILATION)
 #include "synod/runtime/asio/client_host.hpp"

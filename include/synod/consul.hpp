@@ -2,18 +2,18 @@
 // Mutexes, elections, counters and the registry on Consul. Link synod::consul, or -lcurl.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include "synod/base/detail/supported_system.hpp"
 #if SYNOD_SUPPORTED_SYSTEM
-
-#include "synod/base/detail/suspend_macros.inc"
 
 #include <memory>
 #include <type_traits>
 
-#include "synod/adapters/consul/consul_options.hpp"
+#include "synod/adapters/consul/detail/consul_options.hpp"
 #include "synod/adapters/consul/detail/server.hpp"
 #include "synod/adapters/detail/lock_engine/client.hpp"
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 
 namespace synod::inline SYNOD_ABI {
 
@@ -38,6 +38,6 @@ class consul_client : public adapters::detail::remote::client_base {
 
 }  // namespace synod::inline SYNOD_ABI
 
-#include "synod/base/detail/restore_macros.inc"
-
 #endif
+
+#include "synod/base/detail/restore_macros.inc"

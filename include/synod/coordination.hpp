@@ -3,6 +3,8 @@
 // service.hpp, client.hpp or local_cluster.hpp.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include "synod/coordination/admin.hpp"
 #include "synod/coordination/counter.hpp"
 #include "synod/coordination/election.hpp"
@@ -18,3 +20,5 @@
 #include "synod/coordination/store.hpp"
 #include "synod/service/leased.hpp"
 #include "synod/service/pages.hpp"
+
+#include "synod/base/detail/restore_macros.inc"

@@ -7,8 +7,8 @@
 #include <memory>
 #include <utility>
 
-#include "synod/base/abi.hpp"
-#include "synod/machine/disk_machine.hpp"
+#include "synod/base/detail/abi.hpp"
+#include "synod/machine/detail/disk_machine.hpp"
 #include "synod/machine/typed_machine.hpp"
 #include "synod/runtime/disk/disk_calls.hpp"
 

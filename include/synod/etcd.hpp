@@ -13,10 +13,10 @@
 #include <thread>
 #include <utility>
 
-#include "synod/adapters/etcd/leases.hpp"
-#include "synod/adapters/etcd/options.hpp"
-#include "synod/adapters/etcd/store.hpp"
-#include "synod/base/abi.hpp"
+#include "synod/adapters/etcd/detail/leases.hpp"
+#include "synod/adapters/etcd/detail/options.hpp"
+#include "synod/adapters/etcd/detail/store.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/coordination/counter.hpp"
 #include "synod/coordination/detail/store_counters.hpp"
 #include "synod/coordination/detail/store_locks.hpp"
@@ -27,7 +27,7 @@
 #include "synod/coordination/store.hpp"
 #include "synod/runtime/asio/blocked_signals.hpp"
 #include "synod/runtime/asio/watch_forks.hpp"
-#include "synod/service/lease.hpp"
+#include "synod/service/detail/lease.hpp"
 
 namespace synod::inline SYNOD_ABI {
 

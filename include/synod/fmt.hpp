@@ -11,7 +11,7 @@
 #include <string_view>
 #include <type_traits>
 
-#include "synod/ring/node_text.hpp"
+#include "synod/ring/detail/node_text.hpp"
 #include "synod/text.hpp"
 
 template <synod::detail::own_printable T>

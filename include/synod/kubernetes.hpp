@@ -3,18 +3,18 @@
 // synod::kubernetes, or -lcurl.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include "synod/base/detail/supported_system.hpp"
 #if SYNOD_SUPPORTED_SYSTEM
-
-#include "synod/base/detail/suspend_macros.inc"
 
 #include <memory>
 #include <type_traits>
 
 #include "synod/adapters/detail/lock_engine/client.hpp"
+#include "synod/adapters/kubernetes/detail/kubernetes_options.hpp"
 #include "synod/adapters/kubernetes/detail/server.hpp"
-#include "synod/adapters/kubernetes/kubernetes_options.hpp"
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 
 namespace synod::inline SYNOD_ABI {
 
@@ -33,6 +33,6 @@ class kubernetes_client : public adapters::detail::remote::client_base {
 
 }  // namespace synod::inline SYNOD_ABI
 
-#include "synod/base/detail/restore_macros.inc"
-
 #endif
+
+#include "synod/base/detail/restore_macros.inc"

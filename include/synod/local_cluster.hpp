@@ -2,10 +2,10 @@
 // A replicated machine in one process: for tests and first steps.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 // First, so that its errors list few headers.
 #include "synod/machine/detail/machine_hooks.hpp"
-
-#include "synod/base/detail/suspend_macros.inc"
 
 #include <cstddef>
 #include <cstdint>
@@ -16,14 +16,14 @@
 #include <utility>
 #include <vector>
 
-#include "synod/base/any_duration.hpp"
+#include "synod/base/detail/any_duration.hpp"
 #include "synod/base/reply.hpp"
 #include "synod/machine/typed_machine.hpp"
 #include "synod/runtime/calls/any_machine.hpp"
 #include "synod/runtime/plain/local_nodes.hpp"
-#include "synod/service/call_type.hpp"
+#include "synod/service/detail/call_type.hpp"
 #include "synod/service/detail/erased_machine.hpp"
-#include "synod/service/limits.hpp"
+#include "synod/service/detail/limits.hpp"
 #include "synod/service/replicated.hpp"
 
 namespace synod::inline SYNOD_ABI {

@@ -4,9 +4,13 @@
 // machine has one of its own, kv.hpp.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include "synod/machine/calls.hpp"
-#include "synod/machine/counter.hpp"
-#include "synod/machine/session_client.hpp"
-#include "synod/machine/session_commands.hpp"
+#include "synod/machine/detail/counter.hpp"
+#include "synod/machine/detail/session_client.hpp"
+#include "synod/machine/detail/session_commands.hpp"
+#include "synod/machine/detail/state_machine.hpp"
 #include "synod/machine/sessions.hpp"
-#include "synod/machine/state_machine.hpp"
+
+#include "synod/base/detail/restore_macros.inc"

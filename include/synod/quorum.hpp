@@ -7,6 +7,8 @@
 // Boost.Hana.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include "synod/quorum/byzantine.hpp"
 #include "synod/quorum/commit_index.hpp"
 #include "synod/quorum/fast.hpp"
@@ -17,10 +19,14 @@
 #include "synod/quorum/majority.hpp"
 #include "synod/quorum/named_tally.hpp"
 #include "synod/quorum/plurality.hpp"
-#include "synod/quorum/print.hpp"
 #include "synod/quorum/system.hpp"
 #include "synod/quorum/tally.hpp"
 #include "synod/quorum/threshold.hpp"
 #include "synod/quorum/voter_set.hpp"
 #include "synod/quorum/weighted.hpp"
 #include "synod/quorum/witness.hpp"
+
+// Last, so that an error in a tally does not name it.
+#include "synod/quorum/detail/print.hpp"
+
+#include "synod/base/detail/restore_macros.inc"

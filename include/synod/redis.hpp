@@ -13,8 +13,8 @@
 #include <utility>
 
 #include "synod/adapters/redis/detail/backends.hpp"
-#include "synod/adapters/redis/redis_options.hpp"
-#include "synod/base/abi.hpp"
+#include "synod/adapters/redis/detail/redis_options.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/coordination/counter.hpp"
 #include "synod/coordination/mutex.hpp"
 

@@ -2,19 +2,19 @@
 // TLS for a `redis_client`. Link synod::tls as well.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include "synod/base/detail/supported_system.hpp"
 #if SYNOD_SUPPORTED_SYSTEM
-
-#include "synod/base/detail/suspend_macros.inc"
 
 #include <memory>
 #include <string>
 
-#include "synod/adapters/backend_tls.hpp"
+#include "synod/adapters/detail/backend_tls.hpp"
 #include "synod/adapters/openssl/detail/standard_context.hpp"
-#include "synod/adapters/openssl/tls_stream.hpp"
-#include "synod/base/abi.hpp"
-#include "synod/service/service_options.hpp"
+#include "synod/adapters/openssl/detail/tls_stream.hpp"
+#include "synod/base/detail/abi.hpp"
+#include "synod/service/detail/service_options.hpp"
 
 namespace synod::inline SYNOD_ABI {
 
@@ -35,6 +35,6 @@ inline auto redis_tls(backend_tls const& files = {}) {
 
 }  // namespace synod::inline SYNOD_ABI
 
-#include "synod/base/detail/restore_macros.inc"
-
 #endif
+
+#include "synod/base/detail/restore_macros.inc"

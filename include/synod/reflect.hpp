@@ -3,8 +3,11 @@
 // printed form and can be relabelled.
 #pragma once
 
-#include "synod/reflect/base_types.hpp"
+#include "synod/base/detail/suspend_macros.inc"
+
 #include "synod/reflect/decode.hpp"
+#include "synod/reflect/detail/base_types.hpp"
+#include "synod/reflect/detail/shape.hpp"
 #include "synod/reflect/encode.hpp"
 #include "synod/reflect/equality.hpp"
 #include "synod/reflect/fingerprint.hpp"
@@ -12,4 +15,5 @@
 #include "synod/reflect/members.hpp"
 #include "synod/reflect/print.hpp"
 #include "synod/reflect/relabel.hpp"
-#include "synod/reflect/shape.hpp"
+
+#include "synod/base/detail/restore_macros.inc"

@@ -3,6 +3,8 @@
 // puts them together. Each is a header of its own, and usable alone.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include "synod/resilience/adaptive_throttle.hpp"
 #include "synod/resilience/bulkhead.hpp"
 #include "synod/resilience/circuit_breaker.hpp"
@@ -20,3 +22,5 @@
 #include "synod/resilience/retry_policy.hpp"
 #include "synod/resilience/retry_throttle.hpp"
 #include "synod/resilience/token_bucket.hpp"
+
+#include "synod/base/detail/restore_macros.inc"

@@ -16,9 +16,9 @@
 #include <type_traits>
 #include <utility>
 
-#include "synod/adapters/random_bits.hpp"
-#include "synod/base/any_duration.hpp"
+#include "synod/adapters/detail/random_bits.hpp"
 #include "synod/base/chrono.hpp"
+#include "synod/base/detail/any_duration.hpp"
 #include "synod/resilience.hpp"
 
 namespace synod::inline SYNOD_ABI {

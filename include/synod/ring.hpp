@@ -4,10 +4,11 @@
 // synod::ranges).
 #pragma once
 
-#include "synod/hash/colliding.hpp"
-#include "synod/hash/policy.hpp"
-#include "synod/hash/xxh3.hpp"
-#include "synod/hash/xxh64.hpp"
+#include "synod/base/detail/suspend_macros.inc"
+
+#include "synod/hash/detail/policy.hpp"
+#include "synod/hash/detail/xxh3.hpp"
+#include "synod/hash/detail/xxh64.hpp"
 #include "synod/ring/copies.hpp"
 #include "synod/ring/hash_ring.hpp"
 #include "synod/ring/interval.hpp"
@@ -15,3 +16,5 @@
 #include "synod/ring/placement.hpp"
 #include "synod/ring/plan.hpp"
 #include "synod/ring/replicas.hpp"
+
+#include "synod/base/detail/restore_macros.inc"

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: BSL-1.0
 // A machine as a running service. Brings a whole node with it, which costs a unit many seconds:
 // include it where the service is made, and service/replicated.hpp where it is only called.
-// The compiled library (docs/compile-time.md) has the node ready.
+// The compiled library (docs/installation.md) has the node ready.
 #pragma once
 
 #include "synod/base/detail/suspend_macros.inc"
@@ -20,17 +20,17 @@
 #include "synod/machine/detail/byte_machine_hooks.hpp"
 #include "synod/machine/detail/machine_hooks.hpp"
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/runtime/asio/start_service.hpp"
 #include "synod/runtime/calls/any_machine.hpp"
-#include "synod/service/byte_calls.hpp"
+#include "synod/service/detail/byte_calls.hpp"
 #include "synod/service/detail/erased_machine.hpp"
+#include "synod/service/detail/limits.hpp"
+#include "synod/service/detail/metrics.hpp"
+#include "synod/service/detail/raft_on_any_log.hpp"
+#include "synod/service/detail/service_options.hpp"
 #include "synod/service/future.hpp"
-#include "synod/service/limits.hpp"
-#include "synod/service/metrics.hpp"
-#include "synod/service/raft_on_any_log.hpp"
 #include "synod/service/replicated.hpp"
-#include "synod/service/service_options.hpp"
 #include "synod/text.hpp"
 
 #if !defined(SYNOD_SEPARATE_COMPILATION)
@@ -82,7 +82,7 @@ class basic_service : private runtime::running_host<adapters::service_node> {
     return node().backup(path, std::min<duration>(timeout, hours(1)), by);
   }
   /// Like `backup`, but first seals the cluster: from then on every node ends commands as `sealed`,
-  /// also after a restart. Only such a backup moves to disk (docs/disk-adoption.md). If it fails,
+  /// also after a restart. Only such a backup moves to disk (docs/disk-machines.md). If it fails,
   /// repeat it, or call `unseal`.
   backup_info final_backup(std::string const& path, clamped_duration timeout = seconds(10),
                            std::source_location by = std::source_location::current()) {
@@ -188,8 +188,8 @@ class service : public basic_service, public replicated<Machine> {
   }
 };
 
-/// The same of a machine that works on bytes (machine/state_machine.hpp), such as `machine::kv`.
-/// Its calls are `byte_command` and `byte_question`; it has no versions.
+/// The same of a machine that works on bytes (machine/detail/state_machine.hpp), such as
+/// `machine::kv`. Its calls are `byte_command` and `byte_question`; it has no versions.
 template <queryable Machine, class Core>
 class service<Machine, Core> : public basic_service, public replicated<byte_machine> {
   static_assert(sizeof(typename detail::byte_machine_finding<Machine>::report) != 0);

@@ -4,6 +4,8 @@
 // the compiled library.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 // This translation unit need not define the macro itself.
 #pragma push_macro("SYNOD_SEPARATE_COMPILATION")
 #undef SYNOD_SEPARATE_COMPILATION
@@ -23,3 +25,5 @@
 #endif
 
 #pragma pop_macro("SYNOD_SEPARATE_COMPILATION")
+
+#include "synod/base/detail/restore_macros.inc"

@@ -2,6 +2,8 @@
 // Calls a sharded service from a program that is not one of its nodes.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include "synod/base/detail/supported_system.hpp"
 #if SYNOD_SUPPORTED_SYSTEM
 
@@ -13,7 +15,7 @@
 // First, so that an error in a call has a short include trace.
 #include "synod/runtime/shard/base/call_keys.hpp"
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/runtime/asio/start_sharded.hpp"
 #include "synod/runtime/shard/machine/typed_shard.hpp"
 #include "synod/shard/sharded.hpp"
@@ -61,3 +63,5 @@ class sharded_client : private runtime::running_host<runtime::sharding::shard_ca
 }  // namespace synod::inline SYNOD_ABI
 
 #endif
+
+#include "synod/base/detail/restore_macros.inc"

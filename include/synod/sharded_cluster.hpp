@@ -21,10 +21,10 @@
 // First, so that its errors list few headers.
 #include "synod/runtime/shard/machine/transaction_checks.hpp"
 
-#include "synod/base/abi.hpp"
-#include "synod/base/any_duration.hpp"
-#include "synod/base/contract.hpp"
-#include "synod/reflect/time_types.hpp"
+#include "synod/base/detail/abi.hpp"
+#include "synod/base/detail/any_duration.hpp"
+#include "synod/base/detail/contract.hpp"
+#include "synod/reflect/detail/time_types.hpp"
 #include "synod/runtime/shard/base/call_keys.hpp"
 #include "synod/runtime/shard/machine/typed_shard.hpp"
 #include "synod/shard/sharded.hpp"

@@ -3,6 +3,8 @@
 // make calls, and see sharded_implementation.hpp.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include "synod/base/detail/supported_system.hpp"
 #if SYNOD_SUPPORTED_SYSTEM
 
@@ -16,7 +18,7 @@
 
 #include "synod/runtime/shard/base/call_keys.hpp"
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/runtime/asio/start_sharded.hpp"
 #include "synod/runtime/shard/machine/typed_shard.hpp"
 #include "synod/shard/sharded.hpp"
@@ -76,3 +78,5 @@ class sharded_service : private runtime::running_host<runtime::sharded_handle>,
 }  // namespace synod::inline SYNOD_ABI
 
 #endif
+
+#include "synod/base/detail/restore_macros.inc"

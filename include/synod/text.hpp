@@ -2,13 +2,15 @@
 // `to_text`: what prints itself, as a std::string.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <concepts>
 #include <string>
 #include <string_view>
 #include <type_traits>
 
+#include "synod/base/detail/text_stream.hpp"
 #include "synod/base/detail/type_origin.hpp"
-#include "synod/base/text_stream.hpp"
 
 namespace synod::inline SYNOD_ABI {
 
@@ -62,3 +64,5 @@ std::string to_text(T const& value) {
 }
 
 }  // namespace synod::inline SYNOD_ABI
+
+#include "synod/base/detail/restore_macros.inc"

@@ -20,13 +20,12 @@
 #include <vector>
 
 #include "synod/adapters/detail/file_version.hpp"
-#include "synod/adapters/openssl/certificates.hpp"
-#include "synod/adapters/openssl/tls_stream.hpp"
-#include "synod/base/abi.hpp"
-#include "synod/base/mutant.hpp"
+#include "synod/adapters/openssl/detail/certificates.hpp"
+#include "synod/adapters/openssl/detail/tls_stream.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/runtime/wire/single_line.hpp"
-#include "synod/service/service_options.hpp"
-#include "synod/wire/encryption.hpp"
+#include "synod/service/detail/service_options.hpp"
+#include "synod/wire/detail/encryption.hpp"
 
 namespace synod::inline SYNOD_ABI {
 
@@ -72,6 +71,9 @@ class tls_encryption final : public encryption {
   std::uint64_t expires_at() const noexcept override {
     return static_cast<std::uint64_t>(expiry_.at);
   }
+  std::uint64_t authority_expires_at() const override {
+    return detail::next_authority_expiry(context());
+  }
   bool is_outdated() const noexcept override { return !failure_.empty(); }
   bool reload_certificates() override {
     failure_.clear();
@@ -110,7 +112,7 @@ class tls_encryption final : public encryption {
   // becomes valid.
   void reload_if_due() {
     bool const retries = !failure_.empty() && clock::now() >= next_retry_;
-    if (SYNOD_MUTANT(tls_reads_files_once, state() != read_at_, false) || retries) reload();
+    if (state() != read_at_ || retries) reload();
   }
   bool reload() {
     std::string wrong;
@@ -158,7 +160,7 @@ class tls_encryption final : public encryption {
 ///     .tls = synod::tls{.certificate = "node-1.pem", .key = "node-1.key", .authorities = "ca.pem"}
 ///
 /// A node's certificate allows `serverAuth` explicitly (extendedKeyUsage), and names the host that
-/// the cluster lists for it. The last two members replace the check of the host (docs/tls.md).
+/// the cluster lists for it. The last two members replace the check of the host (docs/security.md).
 struct tls {
   std::string certificate;  ///< of this side, and behind it those between it and the authority
   std::string key;          ///< that of the certificate, without a password

@@ -5,7 +5,7 @@
 #include <cstdlib>
 #include <string_view>
 
-#include "synod/adapters/etcd/messages.hpp"
+#include "synod/adapters/etcd/detail/messages.hpp"
 
 extern "C" int LLVMFuzzerTestOneInput(std::uint8_t const* data, std::size_t size) {
   namespace etcd = synod::adapters::detail::etcd;

@@ -11,8 +11,8 @@
 #include "synod/reflect/equality.hpp"
 #include "synod/replica/detail/commit_notices.hpp"
 #include "synod/runtime/wire/peer_frames.hpp"
-#include "synod/wire/peer_address.hpp"
-#include "synod/wire/peer_hello.hpp"
+#include "synod/wire/detail/peer_address.hpp"
+#include "synod/wire/detail/peer_hello.hpp"
 
 namespace {
 

@@ -6,7 +6,7 @@
 #include <cstdlib>
 #include <string_view>
 
-#include "synod/base/random.hpp"
+#include "synod/base/detail/random.hpp"
 #include "synod/quorum/analysis.hpp"
 #include "synod/quorum/quorum_expression.hpp"
 

@@ -1,7 +1,7 @@
 // expect: protected
 // SPDX-License-Identifier: BSL-1.0
 // The function that completes a write is the storage's own.
-#include "synod/consensus/durability.hpp"
+#include "synod/consensus/detail/durability.hpp"
 
 #ifdef SYNOD_VALID
 struct disk : synod::completes_writes {

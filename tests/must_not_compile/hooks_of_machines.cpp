@@ -234,6 +234,14 @@ struct judging_mutably : plain_machine {
 struct migrating_in_memory : plain_machine {
   std::optional<std::string> migrate(synod::migration_step const&);
 };
+struct migrating_by_number : plain_machine {
+  static constexpr std::uint32_t version = 1;
+  void migrate(std::uint32_t);
+};
+struct migrating_without_version : plain_machine {
+  void migrate(synod::migration_step const&);
+};
+static_assert(in_machine<migrating_by_number> != 0 && in_machine<migrating_without_version> != 0);
 static_assert(in_machine<judging_mutably> != 0 && in_machine<migrating_in_memory> != 0);
 
 struct only_waiting {

@@ -1,7 +1,7 @@
 // expect: private
 // SPDX-License-Identifier: BSL-1.0
 // Nobody but a storage says that a write is on disk.
-#include "synod/consensus/durability.hpp"
+#include "synod/consensus/detail/durability.hpp"
 
 #ifdef SYNOD_VALID
 struct disk : synod::completes_writes {

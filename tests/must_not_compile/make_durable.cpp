@@ -1,7 +1,7 @@
 // expect: private
 // SPDX-License-Identifier: BSL-1.0
 // Nobody makes a `durable` up: it comes from a core's ledger.
-#include "synod/consensus/durability.hpp"
+#include "synod/consensus/detail/durability.hpp"
 
 synod::durable claim(synod::write_ledger const& ledger) {
 #ifdef SYNOD_VALID

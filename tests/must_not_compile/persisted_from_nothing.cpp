@@ -1,7 +1,7 @@
 // expect: private
 // SPDX-License-Identifier: BSL-1.0
 // A host cannot tell its core that a write is on disk: the storage can.
-#include "synod/consensus/protocol.hpp"
+#include "synod/consensus/detail/protocol.hpp"
 
 struct my_disk : synod::completes_writes {
   synod::completion finish(synod::write_id id) { return complete(id); }

@@ -5,7 +5,7 @@
 #include <chrono>
 #include <thread>
 
-#include "synod/base/mutant.hpp"
+#include "tests/mutants/mutant.hpp"
 
 namespace synod::test {
 

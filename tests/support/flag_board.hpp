@@ -6,8 +6,8 @@
 #include <set>
 #include <string>
 
-#include "synod/machine/blocking.hpp"
 #include "synod/machine/calls.hpp"
+#include "synod/machine/detail/blocking.hpp"
 
 namespace synod::test {
 

@@ -13,9 +13,9 @@
 #include <utility>
 #include <vector>
 
-#include "synod/base/random.hpp"
+#include "synod/base/detail/random.hpp"
 #include "synod/reflect/frame_bytes.hpp"
-#include "synod/store/log_identity.hpp"
+#include "synod/store/detail/log_identity.hpp"
 #include "synod/store/memory_log.hpp"
 #include "tests/support/catch.hpp"
 

@@ -80,7 +80,7 @@ int run_cases(std::vector<char const*> arguments) {
 #include <cstdlib>
 #include <string>
 
-#include "synod/base/mutant.hpp"
+#include "tests/mutants/mutant.hpp"
 
 namespace {
 

@@ -6,9 +6,10 @@
 
 namespace synod::test {
 
-/// `usual`, or a fifth of it under the sanitizers, where everything runs many times slower.
+/// `usual`, or a fifth of it in CI and under the sanitizers, where everything runs many times
+/// slower.
 constexpr std::uint64_t repetitions(std::uint64_t usual) noexcept {
-#ifdef SYNOD_TESTS_SANITIZED
+#if defined(SYNOD_TESTS_SANITIZED) || defined(SYNOD_TESTS_BRIEF)
   return usual / 5;
 #else
   return usual;

@@ -11,13 +11,13 @@
 #include <utility>
 #include <vector>
 
-#include "synod/machine/counter.hpp"
+#include "synod/machine/detail/counter.hpp"
 #include "synod/machine/sessions.hpp"
-#include "synod/net/loopback.hpp"
+#include "synod/net/detail/loopback.hpp"
 #include "synod/raft.hpp"
 #include "synod/replica/replica.hpp"
 #include "synod/service/exactly_once_client.hpp"
-#include "synod/sim/ballast.hpp"
+#include "synod/sim/detail/ballast.hpp"
 #include "tests/support/catch.hpp"
 #include "tests/support/log_script.hpp"
 

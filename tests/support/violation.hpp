@@ -9,7 +9,7 @@
 #include <cstring>
 #include <string>
 
-#include "synod/base/contract.hpp"
+#include "synod/base/detail/contract.hpp"
 
 namespace synod::test {
 

@@ -34,7 +34,7 @@ class Tiers(unittest.TestCase):
         self.assertEqual(found - expected, set())
 
     def test_every_mutant_is_run(self):
-        defined = re.findall(r"SYNOD_MUTANT\(\s*(\w+)", text("include/**/*pp", "apps/**/*pp"))
+        defined = re.findall(r'^name = "(\w+)"', text("tests/mutants/*.toml"), re.MULTILINE)
         lists = text("tests/synod-mutants.cmake", "tests/runtime/sim/mutants.cpp", "tests/runtime/sim/node/search.cpp",
                      "tests/runtime/sim/shard/search.cpp", "tests/runtime/sim/shard/recovery_search.hpp", "tests/programs/cluster/run.py")
         self.assert_subset(set(defined), set(re.findall(r"\w+", lists)))
@@ -45,20 +45,22 @@ class Tiers(unittest.TestCase):
 
     def test_every_dev_command_is_run(self):
         commands = set(re.findall(r"^cmd_([\w-]+)\(\)", text("dev", "scripts/*.sh"), re.MULTILINE))
-        run = set(re.findall(r'(?:\./dev|\{sanitized\[@\]\}") ([\w-]+)', text(".ci/run", ".ci/release-check")))
+        run = set(re.findall(r'(?:\./dev|\{with_clang\[@\]\}") ([\w-]+)', text(".ci/run", ".ci/release-check")))
         self.assert_subset(commands, run | NOT_CHECKS)
 
     def test_every_mode_of_a_command_is_run(self):
-        modes = {"run": ["test", "ASAN test --all", "ASAN test --cluster --short", "ASAN compatibility upgrade",
-                         "ASAN demo", "ASAN demo --sharded"],
+        modes = {"run": ["test", "CLANG test --all", "CLANG test --cluster --short", "CLANG compatibility upgrade",
+                         "CLANG demo", "CLANG demo --sharded"],
                  "release-check": ["test --all --label-exclude mutants", "test --all --label-regex mutants",
                                    "test --all --build-config long", "test --cluster --protocol",
+                                   "ASAN test --all", "ASAN test --cluster", "ASAN compatibility upgrade",
                                    "test --cluster --mutants", "TSAN test --all", "TSAN test --cluster",
                                    "sim --seeds", "sim --nodes --seeds", "sim --nodes --mutants",
                                    "sim --shards --seeds", "sim --shards --mutants", "sim --shards --zone-loss",
                                    "compatibility sources", "bench overload"]}
         for tier, expected in modes.items():
-            script = text(f".ci/{tier}").replace('"${sanitized[@]}"', "./dev ASAN")
+            script = text(f".ci/{tier}").replace('"${with_clang[@]}"', "./dev CLANG")
+            script = re.sub(r"env SYNOD_PRESET=asan (\S+ )?\./dev", "./dev ASAN", script)
             script = script.replace("env SYNOD_PRESET=tsan ./dev", "./dev TSAN")
             for mode in expected:
                 self.assertRegex(script, rf"leg \S+ \./dev {mode}\s")
@@ -73,17 +75,16 @@ class Tiers(unittest.TestCase):
 
     def test_every_way_to_consume_and_every_algorithm_benchmark_has_a_leg(self):
         ways = {f"consumer-{way}" for way in re.findall(r"^way_([\w-]+)\(", text("tests/packaging/consumers/run"), re.MULTILINE)}
-        self.assert_subset(ways - {"consumer-separate"}, legs("run"))
-        self.assert_subset(ways - {"consumer-copy", "consumer-pkg-config"}, legs("release-check"))
+        self.assert_subset(ways, legs("release-check"))
         topics = re.search(r"local names=\((.*)\)", text("scripts/bench.sh"))[1].split()
         self.assert_subset({f"bench-{topic}" for topic in topics}, legs("release-check"))
 
     def test_every_benchmark_is_built(self):
         optional = re.findall(r"\^\(([\w|-]+)\)\$", text("scripts/bench.sh"))
         built = re.search(r"synod-bench-\{(.*)\}", text(".ci/release-check"))[1].split(",")
-        run_by_ci = re.findall(r"\./dev bench (\w+)", text(".ci/run"))
+        run = re.findall(r"\./dev bench (\w+)", text(".ci/release-check"))
         # The others run the programs that the fault tests build.
-        self.assert_subset(set("|".join(optional).split("|")), {*built, *run_by_ci, "budgets", "cluster", "etcd", "overload"})
+        self.assert_subset(set("|".join(optional).split("|")), {*built, *run, "cluster", "etcd"})
 
     def test_cmake_reports_what_it_leaves_out_as_a_skip(self):
         messages = re.findall(r'message\(STATUS "(.*)', text("tests/**/CMakeLists.txt", "tests/*.cmake"))

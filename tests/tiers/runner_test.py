@@ -68,7 +68,7 @@ class Runner(unittest.TestCase):
         for each in (signal.SIGTERM, signal.SIGHUP):
             if signal.getsignal(each) == signal.SIG_IGN:
                 self.addCleanup(signal.signal, each, signal.signal(each, signal.SIG_DFL))
-            runner, pids = self.start_waiting("asan", "lint", "docs")
+            runner, pids = self.start_waiting("all-tests", "lint", "docs")
             runner.send_signal(each)
             self.assertEqual(runner.wait(60), 130)
             self.assertEqual(list(filter(is_running, pids)), [])

@@ -7,7 +7,7 @@
 #include <string>
 
 #include "apps/demo/process.hpp"
-#include "synod/service/sharded_options.hpp"
+#include "synod/service/detail/sharded_options.hpp"
 
 namespace demo::sharded {
 

@@ -1,15 +1,14 @@
 // SPDX-License-Identifier: BSL-1.0
 // Which backends a client talks to when there are many of both: the deterministic aperture
 // (Finagle).
+// Its names are public; its path is not.
 #pragma once
-
-#include "synod/base/detail/suspend_macros.inc"
 
 #include <cstdint>
 
 #include "synod/balance/backend.hpp"
-#include "synod/base/abi.hpp"
-#include "synod/base/min_max.hpp"
+#include "synod/base/detail/abi.hpp"
+#include "synod/base/detail/min_max.hpp"
 #include "synod/base/result.hpp"
 
 namespace synod::inline SYNOD_ABI {
@@ -93,5 +92,3 @@ class aperture {
 };
 
 }  // namespace synod::inline SYNOD_ABI
-
-#include "synod/base/detail/restore_macros.inc"

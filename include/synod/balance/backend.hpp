@@ -1,12 +1,13 @@
 // SPDX-License-Identifier: BSL-1.0
 // Backends: what a program says of one, and what a load balancer keeps of it.
+// Its names are public; its path is not.
 #pragma once
 
 #include <cstdint>
 
-#include "synod/base/abi.hpp"
 #include "synod/base/compiler.hpp"
-#include "synod/base/time.hpp"
+#include "synod/base/detail/abi.hpp"
+#include "synod/base/detail/time.hpp"
 
 namespace synod::inline SYNOD_ABI {
 

@@ -1,14 +1,15 @@
 // SPDX-License-Identifier: BSL-1.0
 // What load balancers have in common, whatever their rule.
+// Its names are public; its path is not.
 #pragma once
 
 #include <concepts>
 #include <cstdint>
 
-#include "synod/base/abi.hpp"
-#include "synod/base/call_outcome.hpp"
-#include "synod/base/random.hpp"
-#include "synod/base/time.hpp"
+#include "synod/base/detail/abi.hpp"
+#include "synod/base/detail/call_outcome.hpp"
+#include "synod/base/detail/random.hpp"
+#include "synod/base/detail/time.hpp"
 
 namespace synod::inline SYNOD_ABI {
 

@@ -1,15 +1,14 @@
 // SPDX-License-Identifier: BSL-1.0
 // Weighted round robin by earliest deadline first, in the order of Envoy.
+// Its names are public; its path is not.
 #pragma once
-
-#include "synod/base/detail/suspend_macros.inc"
 
 #include <cstdint>
 
 #include "synod/balance/detail/deadline_schedule.hpp"
 #include "synod/balance/policy.hpp"
 #include "synod/balance/slow_start.hpp"
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 
 namespace synod::inline SYNOD_ABI {
 
@@ -51,5 +50,3 @@ class earliest_deadline : public plain_policy {
 };
 
 }  // namespace synod::inline SYNOD_ABI
-
-#include "synod/base/detail/restore_macros.inc"

@@ -3,6 +3,8 @@
 // loads.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <cstddef>
 #include <cstdint>
 #include <new>
@@ -10,13 +12,13 @@
 #include <utility>
 
 #include "synod/balance/detail/pool_owner.hpp"
-#include "synod/base/abi.hpp"
-#include "synod/base/call_permit.hpp"
 #include "synod/base/compiler.hpp"
-#include "synod/base/random.hpp"
+#include "synod/base/detail/abi.hpp"
+#include "synod/base/detail/call_permit.hpp"
+#include "synod/base/detail/random.hpp"
+#include "synod/base/detail/time.hpp"
 #include "synod/base/result.hpp"
-#include "synod/base/time.hpp"
-#include "synod/hash/policy.hpp"
+#include "synod/hash/detail/policy.hpp"
 #include "synod/resilience/outlier_detector.hpp"
 #include "synod/ring/bounded.hpp"
 #include "synod/ring/detail/shared_array.hpp"
@@ -212,3 +214,5 @@ class hash_balancer {
 };
 
 }  // namespace synod::inline SYNOD_ABI
+
+#include "synod/base/detail/restore_macros.inc"

@@ -11,9 +11,9 @@
 #include "synod/balance/detail/two_choices.hpp"
 #include "synod/balance/policy.hpp"
 #include "synod/balance/slow_start.hpp"
-#include "synod/base/abi.hpp"
 #include "synod/base/compiler.hpp"
-#include "synod/base/min_max.hpp"
+#include "synod/base/detail/abi.hpp"
+#include "synod/base/detail/min_max.hpp"
 
 namespace synod::inline SYNOD_ABI {
 

@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: BSL-1.0
 // Picks a backend for each request, by a policy, among those that are there and healthy.
+// Its names are public; its path is not.
 #pragma once
-
-#include "synod/base/detail/suspend_macros.inc"
 
 #include <concepts>
 #include <cstddef>
@@ -16,13 +15,13 @@
 #include "synod/balance/detail/pool_owner.hpp"
 #include "synod/balance/policy.hpp"
 #include "synod/balance/zone_load.hpp"
-#include "synod/base/abi.hpp"
-#include "synod/base/call_permit.hpp"
 #include "synod/base/compiler.hpp"
-#include "synod/base/min_max.hpp"
-#include "synod/base/random.hpp"
+#include "synod/base/detail/abi.hpp"
+#include "synod/base/detail/call_permit.hpp"
+#include "synod/base/detail/min_max.hpp"
+#include "synod/base/detail/random.hpp"
+#include "synod/base/detail/time.hpp"
 #include "synod/base/result.hpp"
-#include "synod/base/time.hpp"
 #include "synod/resilience/outlier_detector.hpp"
 
 namespace synod::inline SYNOD_ABI {
@@ -169,5 +168,3 @@ class load_balancer {
 };
 
 }  // namespace synod::inline SYNOD_ABI
-
-#include "synod/base/detail/restore_macros.inc"

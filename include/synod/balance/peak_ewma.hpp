@@ -1,20 +1,18 @@
 // SPDX-License-Identifier: BSL-1.0
 // The faster of two, by an average of latencies that follows peaks at once (Finagle).
+// Its names are public; its path is not.
 #pragma once
-
-#include "synod/base/detail/suspend_macros.inc"
 
 #include <cstdint>
 #include <utility>
 
 #include "synod/balance/detail/two_choices.hpp"
 #include "synod/balance/policy.hpp"
-#include "synod/base/abi.hpp"
-#include "synod/base/any_duration.hpp"
-#include "synod/base/call_outcome.hpp"
 #include "synod/base/compiler.hpp"
-#include "synod/base/min_max.hpp"
-#include "synod/base/mutant.hpp"
+#include "synod/base/detail/abi.hpp"
+#include "synod/base/detail/any_duration.hpp"
+#include "synod/base/detail/call_outcome.hpp"
+#include "synod/base/detail/min_max.hpp"
 #include "synod/ring/detail/shared_array.hpp"
 
 namespace synod::inline SYNOD_ABI {
@@ -75,10 +73,10 @@ class peak_ewma : public plain_policy {
     fade(now);
     cost& one = costs_[number];
     auto sample = static_cast<double>(latency.ns);
-    if (SYNOD_MUTANT(lb_failures_look_fast, how == call_outcome::failure, false)) {
+    if (how == call_outcome::failure) {
       sample = detail::max(sample, one.proven != 0 ? one.proven : 1e9);
     }
-    double const faded = one.scaled * SYNOD_MUTANT(lb_decay_by_sample, faded_, 0.9 * faded_);
+    double const faded = one.scaled * faded_;
     // A sample below the cost counts by the time since the backend was last drawn.
     double const part = how == call_outcome::cancelled ? 0 : 1 - decayed(now - one.at);
     double const next = detail::max(sample, faded + sample * part);
@@ -120,5 +118,3 @@ class peak_ewma : public plain_policy {
 };
 
 }  // namespace synod::inline SYNOD_ABI
-
-#include "synod/base/detail/restore_macros.inc"

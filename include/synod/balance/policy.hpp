@@ -1,18 +1,17 @@
 // SPDX-License-Identifier: BSL-1.0
 // What a policy is: the rule by which a load balancer picks one of those that may be picked.
+// Its names are public; its path is not.
 #pragma once
-
-#include "synod/base/detail/suspend_macros.inc"
 
 #include <concepts>
 #include <cstdint>
 
 #include "synod/balance/backend.hpp"
-#include "synod/base/abi.hpp"
-#include "synod/base/call_outcome.hpp"
-#include "synod/base/error.hpp"
-#include "synod/base/random.hpp"
-#include "synod/base/time.hpp"
+#include "synod/base/detail/abi.hpp"
+#include "synod/base/detail/call_outcome.hpp"
+#include "synod/base/detail/error.hpp"
+#include "synod/base/detail/random.hpp"
+#include "synod/base/detail/time.hpp"
 
 namespace synod::inline SYNOD_ABI {
 
@@ -76,5 +75,3 @@ struct plain_policy {
 };
 
 }  // namespace synod::inline SYNOD_ABI
-
-#include "synod/base/detail/restore_macros.inc"

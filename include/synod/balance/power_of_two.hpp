@@ -1,12 +1,13 @@
 // SPDX-License-Identifier: BSL-1.0
 // The power of two choices: the less busy of two at random.
+// Its names are public; its path is not.
 #pragma once
 
 #include <cstdint>
 
 #include "synod/balance/detail/two_choices.hpp"
 #include "synod/balance/policy.hpp"
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 
 namespace synod::inline SYNOD_ABI {
 

@@ -1,17 +1,15 @@
 // SPDX-License-Identifier: BSL-1.0
 // A backend's weight from what it says of its load, by the rules of gRPC (A58).
+// Its names are public; its path is not.
 #pragma once
-
-#include "synod/base/detail/suspend_macros.inc"
 
 #include <cstdint>
 
 #include "synod/balance/backend.hpp"
-#include "synod/base/abi.hpp"
-#include "synod/base/any_duration.hpp"
-#include "synod/base/min_max.hpp"
-#include "synod/base/mutant.hpp"
-#include "synod/base/time.hpp"
+#include "synod/base/detail/abi.hpp"
+#include "synod/base/detail/any_duration.hpp"
+#include "synod/base/detail/min_max.hpp"
+#include "synod/base/detail/time.hpp"
 
 namespace synod::inline SYNOD_ABI {
 
@@ -66,7 +64,7 @@ class reported_weight {
       return 0;
     }
     bool const young = now - since_ < options_.blackout;
-    return SYNOD_MUTANT(lb_no_blackout, young, false) ? 0 : weight_;
+    return young ? 0 : weight_;
   }
 
  private:
@@ -79,5 +77,3 @@ class reported_weight {
 };
 
 }  // namespace synod::inline SYNOD_ABI
-
-#include "synod/base/detail/restore_macros.inc"

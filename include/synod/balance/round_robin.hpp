@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: BSL-1.0
 // One after the other.
+// Its names are public; its path is not.
 #pragma once
 
 #include <array>
 #include <cstdint>
 
 #include "synod/balance/policy.hpp"
-#include "synod/base/abi.hpp"
-#include "synod/base/mutant.hpp"
+#include "synod/base/detail/abi.hpp"
 
 namespace synod::inline SYNOD_ABI {
 
@@ -24,9 +24,9 @@ class round_robin : public plain_policy {
   explicit round_robin(options const& given) noexcept : options_(given) { last_.fill(no_backend); }
 
   void regroup(backend_group const& group, instant) noexcept {
-    std::uint32_t const last = SYNOD_MUTANT(lb_change_begins_anew, last_[group.zone], no_backend);
+    std::uint32_t const last = last_[group.zone];
     if (last == no_backend) {
-      next_[group.zone] = SYNOD_MUTANT(lb_all_begin_alike, options_.start, 0) % group.size;
+      next_[group.zone] = options_.start % group.size;
       return;
     }
     std::uint32_t behind = 0;

@@ -1,17 +1,15 @@
 // SPDX-License-Identifier: BSL-1.0
 // Slow start: a backend that has just come gets its full weight little by little (Envoy).
+// Its names are public; its path is not.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include "synod/balance/backend.hpp"
-#include "synod/base/abi.hpp"
-#include "synod/base/any_duration.hpp"
 #include "synod/base/compiler.hpp"
-#include "synod/base/error.hpp"
-#include "synod/base/min_max.hpp"
-#include "synod/base/mutant.hpp"
-#include "synod/base/time.hpp"
+#include "synod/base/detail/abi.hpp"
+#include "synod/base/detail/any_duration.hpp"
+#include "synod/base/detail/error.hpp"
+#include "synod/base/detail/min_max.hpp"
+#include "synod/base/detail/time.hpp"
 
 namespace synod::inline SYNOD_ABI {
 
@@ -49,7 +47,7 @@ struct slow_start {
         static_cast<double>(detail::max<duration>(age, step).ns) / static_cast<double>(window.ns);
     if (part >= 1.0) return 1.0;
     if (aggression != 1.0) part = SYNOD_STD(pow)(part, 1.0 / aggression);
-    return SYNOD_MUTANT(lb_new_ones_starve, detail::max(part, min_weight), part);
+    return detail::max(part, min_weight);
   }
 
   /// The weight that a backend has now.
@@ -60,5 +58,3 @@ struct slow_start {
 };
 
 }  // namespace synod::inline SYNOD_ABI
-
-#include "synod/base/detail/restore_macros.inc"

@@ -1,19 +1,17 @@
 // SPDX-License-Identifier: BSL-1.0
 // Smooth weighted round robin, in the order of nginx.
+// Its names are public; its path is not.
 #pragma once
-
-#include "synod/base/detail/suspend_macros.inc"
 
 #include <array>
 #include <cstdint>
 #include <utility>
 
 #include "synod/balance/policy.hpp"
-#include "synod/base/abi.hpp"
-#include "synod/base/call_outcome.hpp"
 #include "synod/base/compiler.hpp"
-#include "synod/base/min_max.hpp"
-#include "synod/base/mutant.hpp"
+#include "synod/base/detail/abi.hpp"
+#include "synod/base/detail/call_outcome.hpp"
+#include "synod/base/detail/min_max.hpp"
 #include "synod/ring/detail/shared_array.hpp"
 
 namespace synod::inline SYNOD_ABI {
@@ -82,7 +80,7 @@ class smooth_weighted : public plain_policy {
       for (std::uint32_t i = 1; i < group.size; ++i) {
         share& one = shares[number_at(i)];
         double const current = one.current += one.effective;
-        if (SYNOD_MUTANT(lb_last_of_equals, current > most, current >= most)) {
+        if (current > most) {
           most = current;
           best = i;
         }
@@ -211,5 +209,3 @@ class smooth_weighted : public plain_policy {
 };
 
 }  // namespace synod::inline SYNOD_ABI
-
-#include "synod/base/detail/restore_macros.inc"

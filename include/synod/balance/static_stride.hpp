@@ -1,18 +1,16 @@
 // SPDX-License-Identifier: BSL-1.0
 // Weighted round robin in the order of gRPC.
+// Its names are public; its path is not.
 #pragma once
-
-#include "synod/base/detail/suspend_macros.inc"
 
 #include <array>
 #include <cstdint>
 #include <utility>
 
 #include "synod/balance/policy.hpp"
-#include "synod/base/abi.hpp"
 #include "synod/base/compiler.hpp"
-#include "synod/base/min_max.hpp"
-#include "synod/base/mutant.hpp"
+#include "synod/base/detail/abi.hpp"
+#include "synod/base/detail/min_max.hpp"
 #include "synod/ring/detail/shared_array.hpp"
 
 namespace synod::inline SYNOD_ABI {
@@ -91,8 +89,7 @@ class static_stride : public plain_policy {
     std::uint16_t const least = detail::max<std::uint16_t>(1, whole(unknown * 0.01));
     for (std::uint32_t i = 0; i < group.size; ++i) {
       double const capped = static_cast<double>(detail::min(weight(i), greatest));
-      strides[i] = weight(i) > 0 ? detail::max(whole(capped * scale), least)
-                                 : SYNOD_MUTANT(lb_unknown_get_least, unknown, least);
+      strides[i] = weight(i) > 0 ? detail::max(whole(capped * scale), least) : unknown;
     }
   }
 
@@ -117,5 +114,3 @@ class static_stride : public plain_policy {
 };
 
 }  // namespace synod::inline SYNOD_ABI
-
-#include "synod/base/detail/restore_macros.inc"

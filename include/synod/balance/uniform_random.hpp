@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: BSL-1.0
 // Any of them, each as likely as the others.
+// Its names are public; its path is not.
 #pragma once
 
 #include <cstdint>
 
 #include "synod/balance/policy.hpp"
-#include "synod/base/abi.hpp"
-#include "synod/base/mutant.hpp"
+#include "synod/base/detail/abi.hpp"
 
 namespace synod::inline SYNOD_ABI {
 
@@ -18,8 +18,7 @@ class uniform_random : public plain_policy {
   explicit uniform_random(options const&) noexcept {}
 
   static std::uint32_t pick(backend_group const& group, instant, splitmix64& random) noexcept {
-    return group.numbers[SYNOD_MUTANT(lb_random_by_remainder, random.below(group.size),
-                                      random() % group.size)];
+    return group.numbers[random.below(group.size)];
   }
 };
 

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: BSL-1.0
 // Any of them, as likely as its weight says, by the alias method.
+// Its names are public; its path is not.
 #pragma once
 
 #include <array>
@@ -8,7 +9,7 @@
 #include <utility>
 
 #include "synod/balance/policy.hpp"
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/ring/detail/shared_array.hpp"
 
 namespace synod::inline SYNOD_ABI {

@@ -1,18 +1,16 @@
 // SPDX-License-Identifier: BSL-1.0
 // Who gets how much: zones in order of distance, overflow to the next one, and the panic threshold,
 // by the rules of Envoy's priority levels.
+// Its names are public; its path is not.
 #pragma once
-
-#include "synod/base/detail/suspend_macros.inc"
 
 #include <cstddef>
 #include <cstdint>
 #include <span>
 
-#include "synod/base/abi.hpp"
-#include "synod/base/contract.hpp"
-#include "synod/base/min_max.hpp"
-#include "synod/base/mutant.hpp"
+#include "synod/base/detail/abi.hpp"
+#include "synod/base/detail/contract.hpp"
+#include "synod/base/detail/min_max.hpp"
 
 namespace synod::inline SYNOD_ABI {
 
@@ -83,13 +81,13 @@ constexpr void share_zones(std::span<zone_backends const> zones, zone_rules rule
     backends += zones[i].all;
     all_healthy += zones[i].healthy;
   }
-  bool const enough = SYNOD_MUTANT(lb_panic_despite_others, together == 100, false);
+  bool const enough = together == 100;
   bool all_panic = true;
   for (std::size_t i = 0; i < zones.size(); ++i) {
     std::uint64_t const healthy = std::uint64_t{100} * zones[i].healthy;
     std::uint64_t const wanted =
         std::uint64_t{detail::min(100u, rules.panic_percent)} * zones[i].all;
-    bool const few = SYNOD_MUTANT(lb_panic_at_threshold, healthy < wanted, healthy <= wanted);
+    bool const few = healthy < wanted;
     out[i] = {0, !enough && few};
     // One without backends has none to panic for, and does not keep the others from it.
     all_panic = all_panic && (out[i].panic || zones[i].all == 0);
@@ -104,5 +102,3 @@ constexpr void share_zones(std::span<zone_backends const> zones, zone_rules rule
 }
 
 }  // namespace synod::inline SYNOD_ABI
-
-#include "synod/base/detail/restore_macros.inc"

@@ -6,7 +6,7 @@
 
 #include <chrono>
 
-#include "synod/base/time.hpp"
+#include "synod/base/detail/time.hpp"
 
 namespace synod::inline SYNOD_ABI {
 

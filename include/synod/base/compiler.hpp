@@ -6,7 +6,7 @@
 
 #include "synod/base/detail/suspend_macros.inc"
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 
 #if defined(__GNUC__) && !defined(SYNOD_PORTABLE)
 

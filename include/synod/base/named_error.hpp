@@ -8,12 +8,14 @@
 // and its `result` then holds a `named_error`.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <cstddef>
 #include <cstdint>
 
-#include "synod/base/abi.hpp"
-#include "synod/base/error.hpp"
-#include "synod/base/text_stream.hpp"
+#include "synod/base/detail/abi.hpp"
+#include "synod/base/detail/error.hpp"
+#include "synod/base/detail/text_stream.hpp"
 
 namespace synod::inline SYNOD_ABI {
 
@@ -95,3 +97,5 @@ struct [[nodiscard]] named_error : error {
 };
 
 }  // namespace synod::inline SYNOD_ABI
+
+#include "synod/base/detail/restore_macros.inc"

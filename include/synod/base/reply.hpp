@@ -2,6 +2,8 @@
 // What becomes of a call to a replicated machine.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <concepts>
 #include <optional>
 #include <source_location>
@@ -9,9 +11,9 @@
 #include <string>
 #include <utility>
 
-#include "synod/base/contract.hpp"
+#include "synod/base/detail/contract.hpp"
+#include "synod/base/detail/error.hpp"
 #include "synod/base/detail/temporaries.hpp"
-#include "synod/base/error.hpp"
 
 namespace synod::inline SYNOD_ABI {
 
@@ -85,7 +87,8 @@ constexpr char const* name_of(call_status status) noexcept {
     case call_status::too_large: return "not done: the command is too long";
     case call_status::overloaded: return "not done: too many calls are pending";
     case call_status::not_understood:
-      return "not done: some node does not know this call or a member of it, or has retired it";
+      return "not done: some node does not know this call or a member of it, has retired it, or "
+             "has other types";
     case call_status::response_too_large: return "done, but the response is too long";
     case call_status::answer_unreadable:
       return "done, but the response cannot be decoded: it uses a member that this program lacks, "
@@ -113,7 +116,7 @@ constexpr char const* name_of(call_status status) noexcept {
              "moved; stop its nodes, or abandon the move with unseal or `synodctl unseal`";
     case call_status::diverged:
       return "not done: the replicas' states have diverged, so a response could be wrong; start "
-             "the absent nodes, or recover from the state that you trust (docs/divergence.md)";
+             "the absent nodes, or recover from the state that you trust (docs/data-safety.md)";
     case call_status::lease_expired: return "not done: the lease has expired or was revoked";
     case call_status::too_many_leases:
       return "not done: too many leases; raise leases.max_leases with set_limit";
@@ -188,7 +191,8 @@ constexpr char const* name_of(call_status status) noexcept {
       return "not done: this backend or state machine does not support the operation, or an "
              "operator has rejected the command";
     case call_status::permission_denied:
-      return "not done: permission denied; the credentials are rejected, or do not allow this";
+      return "not done: permission denied; the credentials or the cluster name are rejected, or do "
+             "not allow this";
     case call_status::unknown_limit: return "not done: no such limit; list_limits has the names";
     case call_status::limit_out_of_range:
       return "not done: the value is outside the limit's range; list_limits has the ranges";
@@ -296,6 +300,10 @@ class [[nodiscard]] reply {
  public:
   reply(T value) : value_(std::move(value)), status_(call_status::done) {}
   reply(call_status status) : status_(status) {}
+  /// @cond
+  reply(call_status status, std::optional<std::uint32_t> participant)
+      : status_(status), rejected_by_(participant ? *participant + 1 : 0) {}
+  /// @endcond
 
   /// Whether there is a value. Not where the value itself says yes or no, or may be empty, which
   /// would be mistaken for it.
@@ -318,6 +326,11 @@ class [[nodiscard]] reply {
   call_status status() const& noexcept { return status_; }
   /// The status in words.
   char const* what() const noexcept { return name_of(status_); }
+  /// For a transaction across shards: the position of the call that has rejected it with
+  /// `status()`.
+  std::optional<std::uint32_t> rejected_by() const noexcept {
+    return rejected_by_ != 0 ? std::optional{rejected_by_ - 1} : std::nullopt;
+  }
 
   /// Throws `call_failed` where there is none; so do `*` and `->`.
   T const& value(std::source_location by = std::source_location::current()) const& {
@@ -369,6 +382,7 @@ class [[nodiscard]] reply {
  private:
   std::optional<T> value_;
   call_status status_;
+  std::uint32_t rejected_by_ = 0;  // counts from 1
 };
 
 /// Of a call to which the machine says nothing.
@@ -398,3 +412,5 @@ class [[nodiscard]] reply<void> {
 };
 
 }  // namespace synod::inline SYNOD_ABI
+
+#include "synod/base/detail/restore_macros.inc"

@@ -3,16 +3,18 @@
 // by the programmer goes to the contract handler.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <concepts>
 #include <optional>
 #include <source_location>
 #include <type_traits>
 #include <utility>
 
-#include "synod/base/abi.hpp"
-#include "synod/base/contract.hpp"
+#include "synod/base/detail/abi.hpp"
+#include "synod/base/detail/contract.hpp"
+#include "synod/base/detail/error.hpp"
 #include "synod/base/detail/temporaries.hpp"
-#include "synod/base/error.hpp"
 
 namespace synod::inline SYNOD_ABI {
 
@@ -177,3 +179,5 @@ class [[nodiscard]] result {
 };
 
 }  // namespace synod::inline SYNOD_ABI
+
+#include "synod/base/detail/restore_macros.inc"

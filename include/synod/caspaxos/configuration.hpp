@@ -5,6 +5,7 @@
 // next acceptors. Nobody changes such a value, so only one is ever chosen, and the next epoch
 // begins with it. A node enters an epoch only together with a value of that epoch, and refuses
 // earlier ones from then on. Why not by the paper's steps: docs/decisions, "A register has epochs".
+// Its names are public; its path is not.
 #pragma once
 
 #include <array>
@@ -13,8 +14,7 @@
 #include <cstdint>
 #include <optional>
 
-#include "synod/base/abi.hpp"
-#include "synod/base/mutant.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/consensus/log.hpp"
 #include "synod/paxos/proposal.hpp"
 
@@ -65,11 +65,10 @@ template <class Value>
 constexpr versioned<Value> first_value(configuration const& ended,
                                        versioned<Value> const& last) noexcept {
   auto const& successors = last.successors->members;
-  if (SYNOD_MUTANT(cas_hands_over_nothing, successors.empty(), true)) return {};
+  if (successors.empty()) return {};
   versioned<Value> first{last.value};
   for (std::size_t place = 0; place < successors.size(); ++place) {
-    std::size_t const before =
-        SYNOD_MUTANT(cas_keeps_places, ended.who.place_of(successors[place].node), place);
+    std::size_t const before = ended.who.place_of(successors[place].node);
     if (before < ended.who.members.size()) first.changed_in[place] = last.changed_in[before];
   }
   return first;

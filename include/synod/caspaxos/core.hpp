@@ -12,9 +12,8 @@
 // proposer comes between (the paper's one-round-trip optimisation).
 //
 // How the acceptors change, and how a register is erased, is told in configuration.hpp.
+// Its names are public; its path is not.
 #pragma once
-
-#include "synod/base/detail/suspend_macros.inc"
 
 #include <algorithm>
 #include <concepts>
@@ -22,21 +21,20 @@
 #include <cstdint>
 #include <optional>
 
-#include "synod/base/any_duration.hpp"
-#include "synod/base/contract.hpp"
-#include "synod/base/ids.hpp"
-#include "synod/base/mutant.hpp"
+#include "synod/base/detail/any_duration.hpp"
+#include "synod/base/detail/contract.hpp"
+#include "synod/base/detail/ids.hpp"
+#include "synod/base/detail/time.hpp"
 #include "synod/base/reply.hpp"
 #include "synod/base/result.hpp"
-#include "synod/base/time.hpp"
 #include "synod/caspaxos/configuration.hpp"
 #include "synod/caspaxos/detail/admission.hpp"
 #include "synod/caspaxos/message.hpp"
 #include "synod/caspaxos/record.hpp"
 #include "synod/consensus/detail/host_hooks.hpp"
+#include "synod/consensus/detail/protocol.hpp"
+#include "synod/consensus/detail/record_store.hpp"
 #include "synod/consensus/log.hpp"
-#include "synod/consensus/protocol.hpp"
-#include "synod/consensus/record_store.hpp"
 #include "synod/paxos/proposer.hpp"
 #include "synod/quorum/majority.hpp"
 #include "synod/quorum/tally.hpp"
@@ -103,7 +101,7 @@ class core {
   /// `joins`; the store is empty, and the node does not join).
   static result<core> start(options const& o, recovered const& r, instant) noexcept {
     result<core> made = make(o, r);
-    bool const is_lost = SYNOD_MUTANT(cas_founds_by_itself, !o.joins && r.record == batch{}, false);
+    bool const is_lost = !o.joins && r.record == batch{};
     if (made && is_lost) return synod::detail::register_store_is_empty;
     return made;
   }
@@ -131,7 +129,7 @@ class core {
     if (change_) return host.decided({asked.id, call_status::overloaded});
     if (asked.until <= now) return host.decided({asked.id, call_status::timed_out});
     change_ = asked;
-    bool const is_promised = SYNOD_MUTANT(cas_prepares_always, proposer_.may_propose(), false);
+    bool const is_promised = proposer_.may_propose();
     if (is_promised && is_member() && !asked.members) return propose(now, host);
     prepare(now, host);
   }
@@ -148,10 +146,10 @@ class core {
     message const& m = arrived.message;
     node_id const from = arrived.from;
     if (!is_running() || !is_possible(m)) return;
-    if (SYNOD_MUTANT(cas_hears_other_ages, m.config.age != config_.age, false)) return;
+    if (m.config.age != config_.age) return;
     if (m.config.epoch > config_.epoch) return catch_up(from, m, now, host);
     if (m.config.epoch < config_.epoch) send(from, own_epoch(), writes_.nothing(), host);
-    if (SYNOD_MUTANT(cas_serves_old_epochs, m.config != config_, false)) return;
+    if (m.config != config_) return;
     switch (m.phase) {
       case phase::prepare: return on_prepare(from, m, host);
       case phase::promise: return on_promise(from, m, now, host);
@@ -298,7 +296,7 @@ class core {
   void propose(instant now, auto& host) noexcept {
     proposal_number const number = proposer_.number();
     versioned latest = proposer_.highest() ? proposer_.highest()->value : versioned{};
-    if (SYNOD_MUTANT(cas_changes_the_last_value, !latest.successors, true)) {
+    if (!latest.successors) {
       if (!change_->members) {
         apply_change(latest, number);
       } else {
@@ -308,10 +306,6 @@ class core {
         answer_ = latest.value;
       }
       if (first_.round == 0) first_ = number;
-    }
-    if (SYNOD_MUTANT(cas_writes_no_reads, false,
-                     proposer_.highest() && proposer_.highest()->value.value == latest.value)) {
-      return finish(latest.value, host);
     }
     written_ = {number, latest};
     accepted_ = tally{commit_quorum<Quorum>(members())};
@@ -325,9 +319,8 @@ class core {
   // went further than it seemed, and its value only has to be accepted by a quorum.
   void apply_change(versioned& latest, proposal_number const& number) noexcept {
     proposal_number& changed_in = latest.changed_in[config_.who.place_of(options_.self)];
-    bool const has_it = first_.round != 0 && changed_in >= first_ &&
-                        SYNOD_MUTANT(cas_takes_old_lives, changed_in.life == life(), true);
-    if (SYNOD_MUTANT(cas_changes_again, !has_it, true)) {
+    bool const has_it = first_.round != 0 && changed_in >= first_ && changed_in.life == life();
+    if (!has_it) {
       latest.value = change_->change(latest.value);
       changed_in = changed_in_ = number;
       answer_ = latest.value;
@@ -342,7 +335,7 @@ class core {
     proposer_.promised(from, m.next, written_);
     if (accepted_.vote(from, true) != verdict::won) return;
     if (written_.value.successors) return end_epoch(now, host);
-    bool const needs_all = SYNOD_MUTANT(cas_erases_by_majority, config_.is_erased, false);
+    bool const needs_all = config_.is_erased;
     if (!is_written_ || (needs_all && accepted_.yes().size() < members())) return;
     finish(answer_ ? reply<Value>{*answer_} : call_status::unknown, host);
   }
@@ -364,7 +357,7 @@ class core {
 
   // Once a proposal has left, nobody can call it back.
   reply<Value> given_up(call_status not_done) const noexcept {
-    bool const has_left = SYNOD_MUTANT(cas_forgets_what_left, first_.round != 0, false);
+    bool const has_left = first_.round != 0;
     return has_left ? call_status::unknown : not_done;
   }
 
@@ -401,7 +394,7 @@ class core {
     bool const asks = m.phase == phase::prepare || m.phase == phase::accept;
     if ((!asks && m.phase != phase::epoch) || writes_.full()) return;
     std::uint64_t const before = config_.epoch;
-    if (SYNOD_MUTANT(cas_votes_without_its_store, before == 0, false) && !m.config.is_erased) {
+    if (before == 0 && !m.config.is_erased) {
       if (m.config.who.find(options_.self) != nullptr)
         return stop(synod::detail::register_member_lost_its_store, host);
       // Only `change_members` ends this state: a peer that lags behind does not know every member.
@@ -430,11 +423,7 @@ class core {
   // transition, after which the old acceptors are not needed.
   void resume(std::uint64_t epoch_before, instant now, auto& host) noexcept {
     if (!change_) return;
-    if (SYNOD_MUTANT(cas_skips_the_identity, false, change_->members == config_.who)) {
-      return finish(Value{}, host);
-    }
-    bool const has_stayed =
-        is_member() && SYNOD_MUTANT(cas_overlooks_absence, config_.epoch == epoch_before + 1, true);
+    bool const has_stayed = is_member() && config_.epoch == epoch_before + 1;
     bool const may_repeat = change_->members ? change_->members == config_.who : has_stayed;
     if (is_too_late_for(*change_) || (first_.round != 0 && !may_repeat && !erases(*change_))) {
       return finish(given_up(call_status::not_running), host);
@@ -457,11 +446,10 @@ class core {
     if (m.proposal != acceptor_.accepted || acceptor_.promised < m.next) {
       if (rejects(from, m.number, host) || writes_.full()) return;
       acceptor_.accept(*m.proposal);
-      if (SYNOD_MUTANT(cas_forgets_the_next, true, false)) acceptor_.prepare(m.next);
+      acceptor_.prepare(m.next);
       write(host);
     }
-    send(from, {phase::accepted, m.number, m.next},
-         SYNOD_MUTANT(cas_accepts_in_memory, writes_.latest(), writes_.nothing()), host);
+    send(from, {phase::accepted, m.number, m.next}, writes_.latest(), host);
   }
 
   bool rejects(node_id from, proposal_number const& n, auto& host) noexcept {
@@ -495,5 +483,3 @@ class core {
 };
 
 }  // namespace synod::inline SYNOD_ABI::caspaxos
-
-#include "synod/base/detail/restore_macros.inc"

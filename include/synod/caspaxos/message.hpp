@@ -1,12 +1,13 @@
 // SPDX-License-Identifier: BSL-1.0
 // What the nodes of a CASPaxos register tell each other.
+// Its names are public; its path is not.
 #pragma once
 
 #include <concepts>
 #include <cstdint>
 #include <optional>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/caspaxos/configuration.hpp"
 #include "synod/paxos/proposal.hpp"
 

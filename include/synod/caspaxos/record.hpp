@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: BSL-1.0
 // What a node of a CASPaxos register keeps on its disk.
+// Its names are public; its path is not.
 #pragma once
 
 #include <array>
@@ -7,7 +8,7 @@
 #include <optional>
 #include <variant>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/caspaxos/configuration.hpp"
 #include "synod/paxos/acceptor.hpp"
 #include "synod/paxos/proposal.hpp"

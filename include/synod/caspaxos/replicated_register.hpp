@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: BSL-1.0
 // A CASPaxos register as a program uses it: the core over a transport and a store.
+// Its names are public; its path is not.
 #pragma once
-
-#include "synod/base/detail/suspend_macros.inc"
 
 #include <algorithm>
 #include <concepts>
@@ -16,14 +15,14 @@
 #include <utility>
 #include <vector>
 
-#include "synod/base/contract.hpp"
-#include "synod/base/ids.hpp"
+#include "synod/base/detail/contract.hpp"
+#include "synod/base/detail/ids.hpp"
+#include "synod/base/detail/time.hpp"
 #include "synod/base/reply.hpp"
 #include "synod/base/result.hpp"
-#include "synod/base/time.hpp"
 #include "synod/caspaxos/core.hpp"
-#include "synod/consensus/record_store.hpp"
-#include "synod/replica/record_host.hpp"
+#include "synod/consensus/detail/record_store.hpp"
+#include "synod/replica/detail/record_host.hpp"
 
 namespace synod::inline SYNOD_ABI::caspaxos {
 
@@ -212,5 +211,3 @@ class replicated_register {
 };
 
 }  // namespace synod::inline SYNOD_ABI::caspaxos
-
-#include "synod/base/detail/restore_macros.inc"

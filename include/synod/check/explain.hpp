@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: BSL-1.0
 // The evidence of a check, for people.
+// Its names are public; its path is not.
 #pragma once
-
-#include "synod/base/detail/suspend_macros.inc"
 
 #include <cstddef>
 #include <cstdint>
@@ -10,7 +9,7 @@
 #include <span>
 #include <string>
 
-#include "synod/base/contract.hpp"
+#include "synod/base/detail/contract.hpp"
 #include "synod/check/history.hpp"
 #include "synod/check/linearizability.hpp"
 
@@ -83,5 +82,3 @@ std::string explain(linearizability_report const& report, History const& history
 }
 
 }  // namespace synod::inline SYNOD_ABI
-
-#include "synod/base/detail/restore_macros.inc"

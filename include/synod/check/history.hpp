@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: BSL-1.0
 // What clients did and saw, and the sequential object it is held against.
+// Its names are public; its path is not.
 #pragma once
-
-#include "synod/base/detail/suspend_macros.inc"
 
 #include <concepts>
 #include <cstdint>
@@ -12,8 +11,8 @@
 #include <string>
 #include <type_traits>
 
-#include "synod/base/error.hpp"
-#include "synod/base/time.hpp"
+#include "synod/base/detail/error.hpp"
+#include "synod/base/detail/time.hpp"
 #include "synod/reflect/fingerprint.hpp"
 
 namespace synod::inline SYNOD_ABI {
@@ -143,5 +142,3 @@ concept is_history = !std::same_as<model_of<History>, not_a_history>;
 }  // namespace detail
 
 }  // namespace synod::inline SYNOD_ABI
-
-#include "synod/base/detail/restore_macros.inc"

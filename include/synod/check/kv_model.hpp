@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: BSL-1.0
 // Keys and values, as clients of a key-value server ask. Every key is a part of its own.
+// Its names are public; its path is not.
 #pragma once
 
 #include <charconv>
@@ -11,7 +12,7 @@
 
 #include "synod/base/compiler.hpp"
 #include "synod/check/history.hpp"
-#include "synod/hash/xxh3.hpp"
+#include "synod/hash/detail/xxh3.hpp"
 #include "synod/reflect/print.hpp"
 
 namespace synod::inline SYNOD_ABI {

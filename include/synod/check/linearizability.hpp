@@ -5,9 +5,8 @@
 //
 // The search is Wing and Gong's (JPDC 1993) with Lowe's memory of configurations (Concurrency and
 // Computation, 2017), part by part (Horn and Kroening, FORTE 2015); see check/detail/search.hpp.
+// Its names are public; its path is not.
 #pragma once
-
-#include "synod/base/detail/suspend_macros.inc"
 
 #include <algorithm>
 #include <cstddef>
@@ -16,7 +15,6 @@
 #include <type_traits>
 #include <vector>
 
-#include "synod/base/mutant.hpp"
 #include "synod/base/result.hpp"
 #include "synod/check/detail/model_hooks.hpp"
 #include "synod/check/detail/part_turns.hpp"
@@ -81,7 +79,6 @@ result<linearizability_report> check_linearizability(
   turns.report.parts = parts.size();
   for (auto const part : parts) {
     if (!turns.take({history, part, initial, budget.steps_before_lookahead})) return turns.report;
-    if (SYNOD_MUTANT(lin_first_part_decides, false, true)) return turns.report;
   }
   turns.finish();
   return turns.report;
@@ -108,5 +105,3 @@ result<linearizability_report> check_linearizability(
 }
 
 }  // namespace synod::inline SYNOD_ABI
-
-#include "synod/base/detail/restore_macros.inc"

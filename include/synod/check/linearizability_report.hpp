@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: BSL-1.0
 // What a check found, and how far it may go.
+// Its names are public; its path is not.
 #pragma once
-
-#include "synod/base/detail/suspend_macros.inc"
 
 #include <cstddef>
 #include <cstdint>
@@ -78,5 +77,3 @@ template <>
 inline constexpr bool detail::is_yes_or_no<linearizability_report> = true;
 
 }  // namespace synod::inline SYNOD_ABI
-
-#include "synod/base/detail/restore_macros.inc"

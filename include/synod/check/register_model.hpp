@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: BSL-1.0
 // One register with compare-and-set, as Jepsen's tests ask it.
+// Its names are public; its path is not.
 #pragma once
 
 #include <cstdint>

@@ -2,15 +2,17 @@
 // The log as the cores know it: positions, runs, configurations and sizes, never payloads.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <array>
 #include <cstddef>
 #include <cstdint>
 #include <optional>
 #include <span>
 
-#include "synod/base/abi.hpp"
-#include "synod/base/fixed_vector.hpp"
-#include "synod/base/ids.hpp"
+#include "synod/base/detail/abi.hpp"
+#include "synod/base/detail/fixed_vector.hpp"
+#include "synod/base/detail/ids.hpp"
 #include "synod/quorum/membership.hpp"
 
 namespace synod::inline SYNOD_ABI {
@@ -181,3 +183,5 @@ constexpr error group_too_large(std::size_t members) noexcept {
 }  // namespace detail
 
 }  // namespace synod::inline SYNOD_ABI
+
+#include "synod/base/detail/restore_macros.inc"

@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: BSL-1.0
 // What operators do with locks, queues and the registry (docs/synodctl.md).
+// Its names are public; its path is not.
 #pragma once
-
-#include "synod/base/detail/suspend_macros.inc"
 
 #include <cstdint>
 #include <map>
@@ -10,7 +9,7 @@
 #include <utility>
 #include <vector>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/coordination/lock_machine.hpp"
 #include "synod/coordination/queue_machine.hpp"
 #include "synod/coordination/registry_machine.hpp"
@@ -109,5 +108,3 @@ class admin {
 };
 
 }  // namespace synod::inline SYNOD_ABI::coordination
-
-#include "synod/base/detail/restore_macros.inc"

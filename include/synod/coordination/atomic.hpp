@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: BSL-1.0
 // One command across locks, the store and queues.
+// Its names are public; its path is not.
 #pragma once
-
-#include "synod/base/detail/suspend_macros.inc"
 
 #include <chrono>
 #include <cstddef>
@@ -10,16 +9,15 @@
 #include <variant>
 #include <vector>
 
-#include "synod/base/abi.hpp"
-#include "synod/base/any_duration.hpp"
-#include "synod/base/mutant.hpp"
+#include "synod/base/detail/abi.hpp"
+#include "synod/base/detail/any_duration.hpp"
 #include "synod/coordination/fencing_token.hpp"
 #include "synod/coordination/queue_calls.hpp"
 #include "synod/coordination/store_calls.hpp"
-#include "synod/machine/context.hpp"
+#include "synod/machine/detail/context.hpp"
 #include "synod/machine/fallible.hpp"
+#include "synod/reflect/detail/time_types.hpp"
 #include "synod/reflect/encode.hpp"
-#include "synod/reflect/time_types.hpp"
 
 namespace synod::inline SYNOD_ABI::coordination {
 
@@ -44,8 +42,7 @@ template <class Machine>
 fallible<atomic_result> apply_atomic(Machine& parts, context const& in, atomic const& command) {
   if (command.holding.size() > parts.store->max_operations) return call_status::too_many_operations;
   for (fencing_token const& token : command.holding) {
-    if (SYNOD_MUTANT(atomic_ignores_tokens, !parts.locks->is_current(token), false))
-      return call_status::stale_token;
+    if (!parts.locks->is_current(token)) return call_status::stale_token;
   }
   queue_calls::settle const messages{command.acknowledge, command.produce,
                                      clamped_duration{command.delay}};
@@ -53,7 +50,7 @@ fallible<atomic_result> apply_atomic(Machine& parts, context const& in, atomic c
   store_calls::txn const change{command.compares, command.writes};
   auto const holds = parts.store->validate(in, change);
   if (!holds.done()) return holds.status();
-  if (SYNOD_MUTANT(atomic_ignores_compares, !*holds, false)) return call_status::conflict;
+  if (!*holds) return call_status::conflict;
   return atomic_result{parts.store.apply(in, change)->revision, *parts.queues.apply(in, messages)};
 }
 
@@ -70,5 +67,3 @@ bool frees_space(auto const& parts, atomic const& command) {
 }  // namespace detail
 
 }  // namespace synod::inline SYNOD_ABI::coordination
-
-#include "synod/base/detail/restore_macros.inc"

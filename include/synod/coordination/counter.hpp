@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: BSL-1.0
 // A distributed counter.
+// Its names are public; its path is not.
 #pragma once
-
-#include "synod/base/detail/suspend_macros.inc"
 
 #include <cstdint>
 #include <functional>
@@ -10,7 +9,7 @@
 #include <string>
 #include <utility>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/coordination/detail/counter_backend.hpp"
 
 namespace synod::inline SYNOD_ABI::coordination {
@@ -62,5 +61,3 @@ class counter {
 };
 
 }  // namespace synod::inline SYNOD_ABI::coordination
-
-#include "synod/base/detail/restore_macros.inc"

@@ -1,19 +1,19 @@
 // SPDX-License-Identifier: BSL-1.0
 // Named 64-bit counters, as a state machine.
+// Its names are public; its path is not.
 #pragma once
 
 #include <cstdint>
 #include <optional>
 #include <string>
 
-#include "synod/base/abi.hpp"
 #include "synod/base/compiler.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/base/detail/linkage.hpp"
-#include "synod/base/mutant.hpp"
 #include "synod/coordination/detail/name_rule.hpp"
 #include "synod/machine/cow_map.hpp"
-#include "synod/machine/era.hpp"
-#include "synod/machine/limit_visitor.hpp"
+#include "synod/machine/detail/era.hpp"
+#include "synod/machine/detail/limit_visitor.hpp"
 
 namespace synod::inline SYNOD_ABI::coordination {
 

@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: BSL-1.0
 // Leader election among the clients of a cluster.
+// Its names are public; its path is not.
 #pragma once
-
-#include "synod/base/detail/suspend_macros.inc"
 
 #include <atomic>
 #include <functional>
@@ -11,7 +10,7 @@
 #include <string>
 #include <utility>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/base/detail/linkage.hpp"
 #include "synod/coordination/detail/named_lock.hpp"
 #include "synod/coordination/detail/state_observer.hpp"
@@ -109,5 +108,3 @@ class election {
 #if !defined(SYNOD_SEPARATE_COMPILATION)
 #include "synod/coordination/detail/election.ipp"
 #endif
-
-#include "synod/base/detail/restore_macros.inc"

@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: BSL-1.0
 // The check with which a resource rejects former holders of its lock.
+// Its names are public; its path is not.
 #pragma once
 
 #include <cstdint>
 #include <string>
 
-#include "synod/base/abi.hpp"
-#include "synod/base/mutant.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/coordination/fencing_token.hpp"
 
 namespace synod::inline SYNOD_ABI::coordination {
@@ -21,7 +21,7 @@ struct fence {
 
   /// For an exclusive holder. False if any later holder has been admitted.
   [[nodiscard]] bool admit(fencing_token const& token) {
-    if (!advance(token, SYNOD_MUTANT(fence_admits_old_tokens, newest, 0))) return false;
+    if (!advance(token, newest)) return false;
     newest_exclusive = token.value;
     return true;
   }

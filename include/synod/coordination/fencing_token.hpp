@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: BSL-1.0
 // Proof of one grant of a lock.
+// Its names are public; its path is not.
 #pragma once
 
 #include <cstdint>
 #include <string>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 
 namespace synod::inline SYNOD_ABI::coordination {
 

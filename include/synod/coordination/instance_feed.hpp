@@ -6,9 +6,9 @@
 
 #include <vector>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/base/reply.hpp"
-#include "synod/coordination/service_view.hpp"
+#include "synod/coordination/detail/service_view.hpp"
 
 namespace synod::inline SYNOD_ABI::coordination {
 

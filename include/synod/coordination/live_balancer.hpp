@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: BSL-1.0
 // A load balancer over a service's current instances.
+// Its names are public; its path is not.
 #pragma once
-
-#include "synod/base/detail/suspend_macros.inc"
 
 #include <cstdint>
 #include <map>
@@ -13,9 +12,9 @@
 #include <vector>
 
 #include "synod/balance/load_balancer.hpp"
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/base/result.hpp"
-#include "synod/coordination/service_view.hpp"
+#include "synod/coordination/detail/service_view.hpp"
 
 namespace synod::inline SYNOD_ABI::coordination {
 
@@ -97,5 +96,3 @@ class live_balancer {
 };
 
 }  // namespace synod::inline SYNOD_ABI::coordination
-
-#include "synod/base/detail/restore_macros.inc"

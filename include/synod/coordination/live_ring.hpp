@@ -1,18 +1,17 @@
 // SPDX-License-Identifier: BSL-1.0
 // A hash ring of a service's current instances.
+// Its names are public; its path is not.
 #pragma once
-
-#include "synod/base/detail/suspend_macros.inc"
 
 #include <memory>
 #include <string>
 #include <utility>
 #include <vector>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/base/detail/linkage.hpp"
 #include "synod/base/result.hpp"
-#include "synod/coordination/service_view.hpp"
+#include "synod/coordination/detail/service_view.hpp"
 #include "synod/ring/detail/published.hpp"
 #include "synod/ring/hash_ring.hpp"
 
@@ -51,5 +50,3 @@ class live_ring {
 #if !defined(SYNOD_SEPARATE_COMPILATION)
 #include "synod/coordination/detail/live_ring.ipp"
 #endif
-
-#include "synod/base/detail/restore_macros.inc"

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: BSL-1.0
 // The commands and queries of `lock_machine`.
+// Its names are public; its path is not.
 #pragma once
 
 #include <cstddef>
@@ -7,10 +8,10 @@
 #include <optional>
 #include <string>
 
-#include "synod/base/abi.hpp"
-#include "synod/base/time.hpp"
+#include "synod/base/detail/abi.hpp"
+#include "synod/base/detail/time.hpp"
 #include "synod/coordination/fencing_token.hpp"
-#include "synod/machine/context.hpp"
+#include "synod/machine/detail/context.hpp"
 
 namespace synod::inline SYNOD_ABI::coordination {
 
@@ -66,6 +67,7 @@ struct withdraw {
 /// Returns the token's value, or nothing if the request waits. Repeating it changes nothing.
 /// `invalid_ttl` if the lease's TTL exceeds the machine's `max_ttl`.
 struct acquire {
+  using synod_uses_reserve = void;
   using wait_query = await_grant;
   using withdraw_command = withdraw;
   static constexpr bool allowed_when_full = true;
@@ -87,6 +89,7 @@ struct release {
 };
 /// Replaces a holder's value. Rejected like `release`.
 struct proclaim {
+  using synod_uses_reserve = void;
   static constexpr bool allowed_when_full = true;
   lease_id lease{};
   fencing_token token{};

@@ -1,17 +1,15 @@
 // SPDX-License-Identifier: BSL-1.0
 // Ownership of a distributed lock.
+// Its names are public; its path is not.
 #pragma once
-
-#include "synod/base/detail/suspend_macros.inc"
 
 #include <functional>
 #include <memory>
 #include <optional>
 #include <utility>
 
-#include "synod/base/abi.hpp"
-#include "synod/base/contract.hpp"
-#include "synod/base/mutant.hpp"
+#include "synod/base/detail/abi.hpp"
+#include "synod/base/detail/contract.hpp"
 #include "synod/coordination/detail/held_claim.hpp"
 #include "synod/coordination/fencing_token.hpp"
 
@@ -50,9 +48,7 @@ class [[nodiscard]] lock_guard {
   /// Pass it to the protected resource. Without that check the lock is only advisory.
   fencing_token const& token() const& noexcept { return token_; }
   /// False after `unlock`, and once the lease may have expired by the local clock. That is final.
-  bool is_held() const& {
-    return claim_ && SYNOD_MUTANT(guard_ignores_loss, claim_->is_held(), true);
-  }
+  bool is_held() const& { return claim_ && claim_->is_held(); }
   /// How long the lock lasts at least if no renewal succeeds; zero once `is_held` is false.
   duration remaining() const& { return is_held() ? claim_->owner.remaining() : duration{}; }
   /// `callback` runs once if the lock may be lost before `unlock`: usually in the client's thread,
@@ -88,5 +84,3 @@ class [[nodiscard]] lock_guard {
 };
 
 }  // namespace synod::inline SYNOD_ABI::coordination
-
-#include "synod/base/detail/restore_macros.inc"

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: BSL-1.0
 // Named mutexes, shared mutexes and semaphores, as a state machine.
+// Its names are public; its path is not.
 #pragma once
 
 #include <cstddef>
@@ -8,17 +9,16 @@
 #include <string>
 #include <utility>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/base/detail/linkage.hpp"
-#include "synod/base/mutant.hpp"
 #include "synod/coordination/detail/fair_share.hpp"
 #include "synod/coordination/detail/name_rule.hpp"
 #include "synod/coordination/lock_calls.hpp"
-#include "synod/machine/blocking.hpp"
 #include "synod/machine/cow_map.hpp"
-#include "synod/machine/era.hpp"
+#include "synod/machine/detail/blocking.hpp"
+#include "synod/machine/detail/era.hpp"
+#include "synod/machine/detail/limit_visitor.hpp"
 #include "synod/machine/lease_table.hpp"
-#include "synod/machine/limit_visitor.hpp"
 #include "synod/machine/page.hpp"
 
 namespace synod::inline SYNOD_ABI::coordination {

@@ -1,10 +1,9 @@
 // SPDX-License-Identifier: BSL-1.0
 // All coordination state machines in one log.
+// Its names are public; its path is not.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/base/detail/linkage.hpp"
 #include "synod/coordination/atomic.hpp"
 #include "synod/coordination/counter_machine.hpp"
@@ -90,5 +89,3 @@ struct codecs_of_callers<coordination::machine> {
 #if !defined(SYNOD_SEPARATE_COMPILATION)
 #include "synod/coordination/detail/machine.ipp"
 #endif
-
-#include "synod/base/detail/restore_macros.inc"

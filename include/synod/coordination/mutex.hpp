@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: BSL-1.0
 // Distributed mutexes.
+// Its names are public; its path is not.
 #pragma once
 
 #include <string>
 #include <utility>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/coordination/detail/named_lock.hpp"
 #include "synod/coordination/lock_guard.hpp"
 

@@ -16,7 +16,7 @@
 #include <utility>
 #include <vector>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/coordination/detail/queue_client.hpp"
 #include "synod/coordination/queue_machine.hpp"
 

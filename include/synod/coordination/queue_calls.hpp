@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: BSL-1.0
 // The commands, queries and responses of `queue_machine`.
+// Its names are public; its path is not.
 #pragma once
-
-#include "synod/base/detail/suspend_macros.inc"
 
 #include <chrono>
 #include <concepts>
@@ -14,8 +13,8 @@
 #include <type_traits>
 #include <vector>
 
-#include "synod/base/abi.hpp"
-#include "synod/machine/context.hpp"
+#include "synod/base/detail/abi.hpp"
+#include "synod/machine/detail/context.hpp"
 
 namespace synod::inline SYNOD_ABI::detail {
 
@@ -189,6 +188,7 @@ struct acknowledge {
 /// Ends deliveries as failed. Their keys stay blocked during the delay.
 struct nack {
   static constexpr bool allowed_when_full = true;
+  using synod_uses_reserve = void;
   static constexpr duration no_delay{1};
   std::vector<receipt> receipts{};
   duration delay{};          ///< 0: the topic's `retry_backoff`; or `no_delay`
@@ -225,6 +225,7 @@ struct withdraw {
   std::uint64_t request = 0;
 };
 struct receive {
+  using synod_uses_reserve = void;
   using wait_query = assigned;
   using withdraw_command = withdraw;
   static constexpr bool allowed_when_full = true;
@@ -349,5 +350,3 @@ struct purge_result {
 
 }  // namespace queue_calls
 }  // namespace synod::inline SYNOD_ABI::coordination
-
-#include "synod/base/detail/restore_macros.inc"

@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: BSL-1.0
 // The state machine of message queues. Its handles are in queue.hpp.
+// Its names are public; its path is not.
 #pragma once
-
-#include "synod/base/detail/suspend_macros.inc"
 
 #include <algorithm>
 #include <cstddef>
@@ -15,9 +14,8 @@
 #include <utility>
 #include <vector>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/base/detail/linkage.hpp"
-#include "synod/base/mutant.hpp"
 #include "synod/coordination/detail/fair_share.hpp"
 #include "synod/coordination/detail/queue_changes.hpp"
 #include "synod/coordination/detail/queue_offsets.hpp"
@@ -25,10 +23,10 @@
 #include "synod/coordination/detail/queue_report.hpp"
 #include "synod/coordination/detail/queue_topic.hpp"
 #include "synod/coordination/queue_calls.hpp"
-#include "synod/machine/blocking.hpp"
-#include "synod/machine/era.hpp"
+#include "synod/machine/detail/blocking.hpp"
+#include "synod/machine/detail/era.hpp"
+#include "synod/machine/detail/limit_visitor.hpp"
 #include "synod/machine/lease_table.hpp"
-#include "synod/machine/limit_visitor.hpp"
 #include "synod/machine/page.hpp"
 
 namespace synod::inline SYNOD_ABI::coordination {
@@ -89,6 +87,12 @@ struct queue_machine {
 
   SYNOD_LAZY fallible<std::optional<std::vector<message>>> apply(context const& in,
                                                                  queue_calls::receive const& call);
+  /// Beyond a node's reserve, a few consumers can still drain their groups, unless they turn the
+  /// messages into dead letters, which take more memory.
+  SYNOD_LAZY bool allowed_when_full(queue_calls::receive const& call) const;
+  bool allowed_when_full(queue_calls::nack const& call) const noexcept {
+    return call.reason.empty();
+  }
   SYNOD_LAZY blocking<std::vector<message>> query(queue_calls::assigned const& call) const;
   SYNOD_LAZY void apply(context const& in, queue_calls::withdraw const& call);
   SYNOD_LAZY fallible<> apply(context const& in, queue_calls::acknowledge const& call);
@@ -220,5 +224,3 @@ struct queue_machine {
 #include "synod/coordination/detail/queue_administration.ipp"
 #include "synod/coordination/detail/queue_machine.ipp"
 #endif
-
-#include "synod/base/detail/restore_macros.inc"

@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: BSL-1.0
 // Service discovery.
+// Its names are public; its path is not.
 #pragma once
-
-#include "synod/base/detail/suspend_macros.inc"
 
 #include <atomic>
 #include <functional>
@@ -11,12 +10,12 @@
 #include <string>
 #include <utility>
 
-#include "synod/base/abi.hpp"
-#include "synod/base/contract.hpp"
+#include "synod/base/detail/abi.hpp"
+#include "synod/base/detail/contract.hpp"
 #include "synod/base/detail/linkage.hpp"
 #include "synod/coordination/detail/registrar.hpp"
+#include "synod/coordination/detail/service_view.hpp"
 #include "synod/coordination/detail/state_observer.hpp"
-#include "synod/coordination/service_view.hpp"
 
 namespace synod::inline SYNOD_ABI::coordination {
 
@@ -129,5 +128,3 @@ class registry {
 #if !defined(SYNOD_SEPARATE_COMPILATION)
 #include "synod/coordination/detail/registry.ipp"
 #endif
-
-#include "synod/base/detail/restore_macros.inc"

@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: BSL-1.0
 // The live instances of named services, as a state machine.
+// Its names are public; its path is not.
 #pragma once
-
-#include "synod/base/detail/suspend_macros.inc"
 
 #include <concepts>
 #include <cstddef>
@@ -14,16 +13,15 @@
 #include <utility>
 #include <vector>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/base/detail/linkage.hpp"
-#include "synod/base/mutant.hpp"
 #include "synod/coordination/detail/fair_share.hpp"
 #include "synod/coordination/detail/name_rule.hpp"
-#include "synod/machine/blocking.hpp"
 #include "synod/machine/cow_map.hpp"
-#include "synod/machine/era.hpp"
+#include "synod/machine/detail/blocking.hpp"
+#include "synod/machine/detail/era.hpp"
+#include "synod/machine/detail/limit_visitor.hpp"
 #include "synod/machine/lease_table.hpp"
-#include "synod/machine/limit_visitor.hpp"
 #include "synod/machine/page.hpp"
 
 namespace synod::inline SYNOD_ABI::coordination {
@@ -47,6 +45,7 @@ namespace registry_calls {
 /// Of several registrations of one address the newest is listed, so a restarted process need not
 /// wait for its old lease. `already_exists` if the lease has a registration with this `request`.
 struct add {
+  using synod_uses_reserve = void;
   static constexpr bool allowed_when_full = true;
   lease_id lease{};
   std::uint64_t request = 0;
@@ -133,5 +132,3 @@ struct registry_machine {
 #if !defined(SYNOD_SEPARATE_COMPILATION)
 #include "synod/coordination/detail/registry_machine.ipp"
 #endif
-
-#include "synod/base/detail/restore_macros.inc"

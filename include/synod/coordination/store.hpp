@@ -10,7 +10,7 @@
 #include <string>
 #include <utility>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/base/detail/linkage.hpp"
 #include "synod/coordination/detail/store_transact.hpp"
 #include "synod/coordination/store_machine.hpp"

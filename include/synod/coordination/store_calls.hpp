@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: BSL-1.0
 // The requests and responses of the store. They follow etcd's KV and Watch APIs.
+// Its names are public; its path is not.
 #pragma once
-
-#include "synod/base/detail/suspend_macros.inc"
 
 #include <compare>
 #include <concepts>
@@ -14,8 +13,8 @@
 #include <variant>
 #include <vector>
 
-#include "synod/base/abi.hpp"
-#include "synod/machine/context.hpp"
+#include "synod/base/detail/abi.hpp"
+#include "synod/machine/detail/context.hpp"
 
 namespace synod::inline SYNOD_ABI::coordination {
 
@@ -250,5 +249,3 @@ void synod_visit_keys(erase_txn const& call, auto const& visit) {
 }  // namespace store_calls
 
 }  // namespace synod::inline SYNOD_ABI::coordination
-
-#include "synod/base/detail/restore_macros.inc"

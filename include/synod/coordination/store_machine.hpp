@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: BSL-1.0
 // An ordered, multi-version key-value store with etcd's semantics, as a state machine.
+// Its names are public; its path is not.
 #pragma once
-
-#include "synod/base/detail/suspend_macros.inc"
 
 #include <algorithm>
 #include <cstdint>
@@ -12,15 +11,15 @@
 #include <utility>
 #include <variant>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/base/detail/linkage.hpp"
 #include "synod/coordination/detail/store_compaction.hpp"
 #include "synod/coordination/detail/store_versions.hpp"
 #include "synod/coordination/store_calls.hpp"
-#include "synod/machine/blocking.hpp"
-#include "synod/machine/era.hpp"
+#include "synod/machine/detail/blocking.hpp"
+#include "synod/machine/detail/era.hpp"
+#include "synod/machine/detail/limit_visitor.hpp"
 #include "synod/machine/lease_table.hpp"
-#include "synod/machine/limit_visitor.hpp"
 #include "synod/machine/page.hpp"
 
 namespace synod::inline SYNOD_ABI::detail::mvcc {
@@ -85,7 +84,7 @@ struct store_machine {
     if (!request.otherwise.empty()) return call_status::not_supported;
     auto const holds = validate(in, request);
     if (!holds.done()) return holds.status();
-    if (SYNOD_MUTANT(store_prepare_ignores_compares, !*holds, false)) return call_status::conflict;
+    if (!*holds) return call_status::conflict;
     std::int64_t erased = 0;
     for (auto const& each : request.then) {
       auto const* const put = std::get_if<store_calls::put>(&each);
@@ -168,5 +167,3 @@ struct store_machine {
 #if !defined(SYNOD_SEPARATE_COMPILATION)
 #include "synod/coordination/detail/store_machine.ipp"
 #endif
-
-#include "synod/base/detail/restore_macros.inc"

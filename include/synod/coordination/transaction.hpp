@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: BSL-1.0
 // What the function passed to `store::transact` reads and writes through.
+// Its names are public; its path is not.
 #pragma once
-
-#include "synod/base/detail/suspend_macros.inc"
 
 #include <algorithm>
 #include <cstddef>
@@ -14,7 +13,7 @@
 #include <utility>
 #include <vector>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/base/detail/linkage.hpp"
 #include "synod/coordination/store_calls.hpp"
 
@@ -74,5 +73,3 @@ struct transact_options {
 #if !defined(SYNOD_SEPARATE_COMPILATION)
 #include "synod/coordination/detail/transaction.ipp"
 #endif
-
-#include "synod/base/detail/restore_macros.inc"

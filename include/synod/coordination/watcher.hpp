@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: BSL-1.0
 // A stream of the store's changes, in order and without gaps.
+// Its names are public; its path is not.
 #pragma once
-
-#include "synod/base/detail/suspend_macros.inc"
 
 #include <algorithm>
 #include <atomic>
@@ -14,7 +13,7 @@
 #include <utility>
 #include <vector>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/base/detail/linkage.hpp"
 #include "synod/coordination/detail/store_backend.hpp"
 
@@ -133,5 +132,3 @@ class watcher {
 #if !defined(SYNOD_SEPARATE_COMPILATION)
 #include "synod/coordination/detail/watcher.ipp"
 #endif
-
-#include "synod/base/detail/restore_macros.inc"

@@ -7,9 +7,8 @@
 // has a leader: one that answers it and reaches a quorum. A node that reaches a quorum and finds
 // that nobody has a leader takes a higher ballot; the highest one leads. So one node that reaches a
 // quorum is enough, whichever pairs of the others have lost each other.
+// Its names are public; its path is not.
 #pragma once
-
-#include "synod/base/detail/suspend_macros.inc"
 
 #include <algorithm>
 #include <array>
@@ -17,19 +16,18 @@
 #include <cstdint>
 #include <optional>
 
-#include "synod/base/any_duration.hpp"
-#include "synod/base/contract.hpp"
-#include "synod/base/ids.hpp"
-#include "synod/base/mutant.hpp"
+#include "synod/base/detail/any_duration.hpp"
+#include "synod/base/detail/contract.hpp"
+#include "synod/base/detail/ids.hpp"
+#include "synod/base/detail/time.hpp"
 #include "synod/base/result.hpp"
-#include "synod/base/time.hpp"
-#include "synod/consensus/ballots.hpp"
+#include "synod/consensus/detail/ballots.hpp"
+#include "synod/consensus/detail/fingerprint.hpp"
 #include "synod/consensus/detail/host_hooks.hpp"
-#include "synod/consensus/fingerprint.hpp"
+#include "synod/consensus/detail/log_protocol.hpp"
+#include "synod/consensus/detail/protocol.hpp"
+#include "synod/consensus/detail/record_store.hpp"
 #include "synod/consensus/log.hpp"
-#include "synod/consensus/log_protocol.hpp"
-#include "synod/consensus/protocol.hpp"
-#include "synod/consensus/record_store.hpp"
 #include "synod/quorum/majority.hpp"
 #include "synod/quorum/voter_set.hpp"
 #include "synod/resilience/deadline_detector.hpp"
@@ -108,9 +106,9 @@ class ballot_leader {
     ballot_leader made;
     made.options_ = o;
     made.writes_ = write_ledger{r.life};
-    made.followed_ = SYNOD_MUTANT(ble_forgets_ballots, r.record, ballot{});
+    made.followed_ = r.record;
     made.deadline_ = now;
-    made.promised_until_ = SYNOD_MUTANT(lease_forgets_promises, now + o.lease, now);
+    made.promised_until_ = now + o.lease;
     return made;
   }
 
@@ -149,15 +147,13 @@ class ballot_leader {
     if (!m.is_answer) {
       host.send(arrived.from,
                 {message{m.round, true, has_leader_, taken_, followed_, promises(from, now)},
-                 SYNOD_MUTANT(ble_answers_from_memory, writes_.latest(), writes_.nothing())});
-    } else if (is_possible(m, from) &&
-               SYNOD_MUTANT(ble_hears_old_rounds, m.round == round_, true)) {
+                 writes_.latest()});
+    } else if (is_possible(m, from) && m.round == round_) {
       if (!peers_[from]) peers_[from] = peer{options_.detector, {}, {}};
       peers_[from]->detector.heartbeat(now);
       peers_[from]->said = m;
       if (m.promises) {
-        peers_[from]->promises_until =
-            promised_since(SYNOD_MUTANT(lease_from_the_answer, round_began_, now));
+        peers_[from]->promises_until = promised_since(round_began_);
       }
     }
   }
@@ -253,17 +249,15 @@ class ballot_leader {
   /// Who is led by the one in this place promises it. The last promise runs out where that one has
   /// resigned or lost its quorum, or somebody else has a higher ballot.
   bool promises(std::size_t place, instant now) noexcept {
-    bool const has_one =
-        SYNOD_MUTANT(lease_outlives_the_leader, has_leader_, followed_ != ballot{});
+    bool const has_one = has_leader_;
     bool const follows = has_one && owner_of(followed_) == place;
-    if (!follows || SYNOD_MUTANT(lease_never_ends, is_torn_, false)) return false;
+    if (!follows || is_torn_) return false;
     promised_until_ = now + options_.lease;
     return true;
   }
   /// Whether no promise keeps this node from following the one in this place.
   bool may_follow(std::size_t place, instant now) const noexcept {
-    return SYNOD_MUTANT(lease_binds_nobody, now >= promised_until_, true) ||
-           (followed_ != ballot{} && owner_of(followed_) == place);
+    return now >= promised_until_ || (followed_ != ballot{} && owner_of(followed_) == place);
   }
 
   // Only its owner takes a ballot. They end at 2^63, so that none overflows.
@@ -332,16 +326,14 @@ class ballot_leader {
   // in turn.
   bool may_take_over() const noexcept {
     bool const others_have_one = any([](heartbeat const& m) { return m.has_leader; });
-    if (SYNOD_MUTANT(ble_deposes_leaders, others_have_one, false)) return false;
+    if (others_have_one) return false;
     return is_election_quorum(those([](heartbeat const&) { return true; }));
   }
   // Somebody follows a higher ballot that came to nothing, and cannot go back to a lower one: the
   // leader takes one above it, and leads on.
   bool has_lost_somebody() const noexcept {
-    return is_leader() && reaches_quorum() && any([&](heartbeat const& m) {
-             return !m.has_leader &&
-                    m.followed > SYNOD_MUTANT(ble_leaves_some_behind, taken_, m.followed);
-           });
+    return is_leader() && reaches_quorum() &&
+           any([&](heartbeat const& m) { return !m.has_leader && m.followed > taken_; });
   }
 
   leadership leadership_now() const noexcept {
@@ -352,9 +344,7 @@ class ballot_leader {
       return m.followed == taken_ && (m.promises || options_.lease == duration{});
     };
     bool const is_durable = writes_.outstanding() == 0;  // it may be a quorum by itself
-    bool const leads =
-        options_.campaigns &&
-        SYNOD_MUTANT(ble_leads_unfollowed, is_durable && is_commit_quorum(those(follows)), true);
+    bool const leads = options_.campaigns && is_durable && is_commit_quorum(those(follows));
     return {followed_, leads ? std::optional{options_.self} : std::nullopt, leads};
   }
   bool is_election_quorum(voter_set const& set) const noexcept {
@@ -380,5 +370,3 @@ class ballot_leader {
 };
 
 }  // namespace synod::inline SYNOD_ABI::election
-
-#include "synod/base/detail/restore_macros.inc"

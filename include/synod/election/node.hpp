@@ -1,22 +1,21 @@
 // SPDX-License-Identifier: BSL-1.0
 // A node of a group that elects a leader, as a program uses it.
+// Its names are public; its path is not.
 #pragma once
-
-#include "synod/base/detail/suspend_macros.inc"
 
 #include <functional>
 #include <optional>
 #include <utility>
 
-#include "synod/base/abi.hpp"
-#include "synod/base/ids.hpp"
+#include "synod/base/detail/abi.hpp"
+#include "synod/base/detail/ids.hpp"
+#include "synod/base/detail/time.hpp"
 #include "synod/base/result.hpp"
-#include "synod/base/time.hpp"
-#include "synod/consensus/log_protocol.hpp"
-#include "synod/consensus/protocol.hpp"
-#include "synod/consensus/record_store.hpp"
+#include "synod/consensus/detail/log_protocol.hpp"
+#include "synod/consensus/detail/protocol.hpp"
+#include "synod/consensus/detail/record_store.hpp"
 #include "synod/election/ballot_leader.hpp"
-#include "synod/replica/record_host.hpp"
+#include "synod/replica/detail/record_host.hpp"
 
 namespace synod::inline SYNOD_ABI::election {
 
@@ -79,5 +78,3 @@ class node {
 };
 
 }  // namespace synod::inline SYNOD_ABI::election
-
-#include "synod/base/detail/restore_macros.inc"

@@ -3,15 +3,17 @@
 // calls a machine need not compile it.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <concepts>
 #include <cstddef>
 #include <cstdint>
 #include <type_traits>
 #include <utility>
 
-#include "synod/base/abi.hpp"
-#include "synod/machine/blocking.hpp"
-#include "synod/machine/context.hpp"
+#include "synod/base/detail/abi.hpp"
+#include "synod/machine/detail/blocking.hpp"
+#include "synod/machine/detail/context.hpp"
 
 namespace synod::inline SYNOD_ABI {
 
@@ -144,3 +146,5 @@ using answer_of =
     typename detail::without_rejection<typename detail::answer_type<Machine, Call>::type>::type;
 
 }  // namespace synod::inline SYNOD_ABI
+
+#include "synod/base/detail/restore_macros.inc"

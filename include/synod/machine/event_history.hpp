@@ -9,9 +9,9 @@
 #include <deque>
 #include <utility>
 
-#include "synod/base/abi.hpp"
-#include "synod/machine/blocking.hpp"
-#include "synod/machine/era.hpp"
+#include "synod/base/detail/abi.hpp"
+#include "synod/machine/detail/blocking.hpp"
+#include "synod/machine/detail/era.hpp"
 
 namespace synod::inline SYNOD_ABI {
 

@@ -10,7 +10,7 @@
 #include <type_traits>
 #include <utility>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/base/reply.hpp"
 #include "synod/machine/calls.hpp"
 

@@ -8,20 +8,19 @@
 #include <vector>
 
 #include "synod/base/compiler.hpp"
-#include "synod/base/mutant.hpp"
-#include "synod/hash/little_endian.hpp"
+#include "synod/hash/detail/little_endian.hpp"
 #include "synod/machine/detail/decimal.hpp"
+#include "synod/machine/detail/glob.hpp"
+#include "synod/machine/detail/kv_commands.hpp"
+#include "synod/machine/detail/kv_limits.hpp"
 #include "synod/machine/detail/kv_respond.hpp"
 #include "synod/machine/detail/kv_scan.hpp"
 #include "synod/machine/detail/kv_snapshot.hpp"
 #include "synod/machine/detail/kv_table.hpp"
+#include "synod/machine/detail/limit_visitor.hpp"
 #include "synod/machine/detail/machine_features.hpp"
-#include "synod/machine/glob.hpp"
-#include "synod/machine/kv_commands.hpp"
-#include "synod/machine/kv_limits.hpp"
-#include "synod/machine/limit_visitor.hpp"
-#include "synod/machine/respond.hpp"
-#include "synod/machine/state_machine.hpp"
+#include "synod/machine/detail/respond.hpp"
+#include "synod/machine/detail/state_machine.hpp"
 #include "synod/reflect/fingerprint.hpp"
 
 namespace synod::inline SYNOD_ABI::machine {
@@ -226,13 +225,10 @@ class kv {
   }
 
   std::size_t run(kv_advance const& command, std::span<std::byte> out) noexcept {
-    [[maybe_unused]] instant const before = now_;
     instant const later = command.now < now_ ? now_ : command.now;
-    now_ = SYNOD_MUTANT(kv_time_goes_back, later, command.now);
-    instant const due = SYNOD_MUTANT(kv_ends_one_command_late, now_, before);
-    auto const is_due = [due](instant next) {
-      return SYNOD_MUTANT(kv_outlives_its_deadline, next <= due, next < due);
-    };
+    now_ = later;
+    instant const due = now_;
+    auto const is_due = [due](instant next) { return detail::replicated_deadline(next) <= due; };
     return say(out, kv_status::ok, table_.remove_first_while(is_due, max_ends));
   }
 
@@ -259,7 +255,7 @@ class kv {
     record& written = table_.write(command.key, found, command.value);
     if (limited) {
       table_.set_deadline(written, now_ + command.limit);
-    } else if (SYNOD_MUTANT(kv_keepttl_forgotten, command.lifetime == kv_lifetime::none, true)) {
+    } else if (command.lifetime == kv_lifetime::none) {
       table_.set_deadline(written, detail::never);
     }
     return size;
@@ -267,7 +263,7 @@ class kv {
 
   std::size_t run(kv_remove const& command, std::span<std::byte> out) noexcept {
     key_list keys{command.keys};
-    if (SYNOD_MUTANT(kv_removes_half, !keys.valid(), false)) {
+    if (!keys.valid()) {
       return say(out, kv_status::bad_command);
     }
     std::int64_t removed = 0;
@@ -297,7 +293,7 @@ class kv {
       number = *read;
     }
     bool const overflow = SYNOD_ADD_OVERFLOW(number, command.amount, &number);
-    if (SYNOD_MUTANT(kv_overflow_wraps, overflow, false)) return say(out, kv_status::overflow);
+    if (overflow) return say(out, kv_status::overflow);
     detail::decimal const sum{number};
     if (sum.text().size() > limits_.max_value_bytes) return say(out, kv_status::value_too_large);
     if (!has_room(command.key, found, sum.text().size())) return say(out, kv_status::full);
@@ -352,7 +348,7 @@ class kv {
       --keys;
       replaced += each.key().size() + found->value().size();
     });
-    if (SYNOD_MUTANT(kv_sets_what_is_there, if_absent, false) && keys != entries.size()) {
+    if (if_absent && keys != entries.size()) {
       return say(out, kv_status::unmet);
     }
     if (table_.size() + keys > limits_.max_keys ||
@@ -450,11 +446,12 @@ class kv {
   }
 
   // So few instructions that the next look-ups begin while this one waits for memory. Measure
-  // before adding any: see decision 0021.
+  // before adding any: see docs/internals.md.
   SYNOD_FLATTEN SYNOD_NOINLINE std::size_t get(bytes_view key,
                                                std::span<std::byte> out) const noexcept {
     record const* const found = table_.try_find(key);
-    if (found == nullptr || found->head()->deadline <= now_) [[unlikely]]
+    if (found == nullptr || found->head()->deadline <= now_ ||
+        detail::is_date(found->head()->deadline)) [[unlikely]]
       return get_any(key, out);
     return detail::respond_with(found->value(), out);
   }
@@ -499,8 +496,7 @@ class kv {
     return nullptr;
   }
   bool has_ended(record const& of) const noexcept {
-    return SYNOD_MUTANT(kv_shows_what_has_ended, of.head()->deadline <= now_, false) &&
-           of.deadline().has_value();
+    return detail::has_passed(of.head()->deadline, now_);
   }
   void remove(record const& gone) noexcept { table_.remove(*gone.head()); }
 
@@ -524,11 +520,11 @@ class kv {
   kv_status compare(record const* found, bytes_view expected) const noexcept {
     if (found == nullptr) return kv_status::absent;
     bool const equal = detail::same_bytes(found->value(), expected);
-    return SYNOD_MUTANT(kv_compares_nothing, equal, true) ? kv_status::ok : kv_status::unmet;
+    return equal ? kv_status::ok : kv_status::unmet;
   }
 
   void set_lifetime(record& found, std::int64_t ns) noexcept {
-    if (SYNOD_MUTANT(kv_keeps_what_has_no_life, ns <= 0, ns < 0)) return remove(found);
+    if (ns <= 0) return remove(found);
     table_.set_deadline(found, now_ + duration{static_cast<std::uint64_t>(ns)});
   }
 

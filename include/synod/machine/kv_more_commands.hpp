@@ -2,11 +2,13 @@
 // Rarer commands of `kv`, described once. A header of their own: their codec is dear to compile.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <cstddef>
 #include <cstdint>
 #include <span>
 
-#include "synod/machine/kv_commands.hpp"
+#include "synod/machine/detail/kv_commands.hpp"
 
 namespace synod::inline SYNOD_ABI::machine {
 
@@ -77,3 +79,5 @@ BOOST_HANA_ADAPT_STRUCT(synod::machine::kv_set_all_new, entries);
 BOOST_HANA_ADAPT_STRUCT(synod::machine::kv_take, key);
 BOOST_HANA_ADAPT_STRUCT(synod::machine::kv_append, key, value);
 BOOST_HANA_ADAPT_STRUCT(synod::machine::kv_clear);
+
+#include "synod/base/detail/restore_macros.inc"

@@ -10,24 +10,24 @@
 #include <utility>
 #include <vector>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/base/detail/linkage.hpp"
-#include "synod/base/mutant.hpp"
-#include "synod/base/random.hpp"
+#include "synod/base/detail/random.hpp"
 #include "synod/machine/cow_map.hpp"
+#include "synod/machine/detail/era.hpp"
 #include "synod/machine/detail/execution.hpp"
 #include "synod/machine/detail/frozen_copy.hpp"
-#include "synod/machine/era.hpp"
+#include "synod/machine/detail/limit_visitor.hpp"
 #include "synod/machine/fallible.hpp"
-#include "synod/machine/limit_visitor.hpp"
 #include "synod/machine/page.hpp"
 #include "synod/machine/part.hpp"
-#include "synod/reflect/time_types.hpp"
+#include "synod/reflect/detail/time_types.hpp"
 
 namespace synod::inline SYNOD_ABI {
 
 /// Rejections: `invalid_ttl`, `too_many_leases`, `already_exists`.
 struct grant_lease {
+  using synod_uses_reserve = void;
   static constexpr bool allowed_when_full = true;  // consumers need one to free space
   duration ttl;
   lease_id id{};  ///< 0: the table chooses
@@ -89,6 +89,8 @@ struct lease_table {
   }
   /// Of a lease in the table. Returns its deadline, which is then final.
   SYNOD_LAZY instant stop_renewals(lease_id id);
+  /// Beyond a node's reserve, a few consumers can still get one.
+  bool allowed_when_full(grant_lease const&) const noexcept { return live.size() < 4096; }
   void synod_report(auto& to) const { to.add("leases", "Live leases.", live.size()); }
 
   SYNOD_LAZY fallible<lease_id> apply(context const& in, grant_lease const& request);

@@ -10,7 +10,7 @@
 #include <utility>
 #include <vector>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/reflect/encode.hpp"
 
 namespace synod::inline SYNOD_ABI {

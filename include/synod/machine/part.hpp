@@ -2,6 +2,8 @@
 // Several machines in one log: each is a part of one struct. Without the codec, as calls.hpp is.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <concepts>
 #include <cstddef>
 #include <cstdint>
@@ -9,10 +11,11 @@
 #include <type_traits>
 #include <utility>
 
-#include "synod/base/abi.hpp"
-#include "synod/base/time.hpp"
+#include "synod/base/detail/abi.hpp"
+#include "synod/base/detail/time.hpp"
 #include "synod/machine/calls.hpp"
-#include "synod/reflect/plain_struct.hpp"
+#include "synod/machine/detail/logged_date.hpp"
+#include "synod/reflect/detail/plain_struct.hpp"
 
 namespace synod::inline SYNOD_ABI {
 
@@ -199,6 +202,20 @@ struct routing<Machine, calls_with_parts<Own...>>
 
 // --- time ---
 
+template <class Parts>
+inline constexpr bool some_use_dates = false;
+template <class... Parts>
+inline constexpr bool some_use_dates<calls<Parts...>> =
+    ((date_use_of<Parts>() != date_use::none) || ...);
+
+template <class Machine>
+consteval date_use date_use_with_parts() {
+  if constexpr (is_composed<Machine>) {
+    if (some_use_dates<typename routing<Machine>::parts>) return date_use::queries;
+  }
+  return date_use_of<Machine>();
+}
+
 template <class Machine>
 concept has_own_deadlines = requires(Machine const& machine) { machine.next_deadline(); };
 template <class Parts>
@@ -232,3 +249,5 @@ std::optional<instant> first_deadline(Machine const& machine) {
 
 }  // namespace detail
 }  // namespace synod::inline SYNOD_ABI
+
+#include "synod/base/detail/restore_macros.inc"

@@ -1,22 +1,23 @@
 // SPDX-License-Identifier: BSL-1.0
 // Exactly-once: a machine in front of another that executes every request once, however often it
 // arrives (client sessions: Raft, section 8; Ongaro's dissertation, section 6.3).
+// Its names are public; its path is not.
 #pragma once
 
 #include <utility>
 
 #include "synod/base/compiler.hpp"
-#include "synod/base/mutant.hpp"
-#include "synod/base/protocol_version.hpp"
+#include "synod/base/detail/protocol_version.hpp"
 #include "synod/base/result.hpp"
 #include "synod/machine/detail/byte_machine_hooks.hpp"
 #include "synod/machine/detail/call_kind.hpp"
 #include "synod/machine/detail/history_commands.hpp"
+#include "synod/machine/detail/logged_date.hpp"
+#include "synod/machine/detail/respond.hpp"
+#include "synod/machine/detail/session_commands.hpp"
 #include "synod/machine/detail/session_snapshot.hpp"
-#include "synod/machine/respond.hpp"
-#include "synod/machine/session_commands.hpp"
-#include "synod/machine/session_table.hpp"
-#include "synod/machine/state_machine.hpp"
+#include "synod/machine/detail/session_table.hpp"
+#include "synod/machine/detail/state_machine.hpp"
 
 namespace synod::inline SYNOD_ABI::machine {
 
@@ -79,11 +80,12 @@ class sessions {
     if (detail::without_stamp(command).size() != command.size())
       return history_access::apply_stamped(*this, index, command, out);
     if (progress_.has_new_limits) progress_.require_snapshot(index);
-    if (SYNOD_MUTANT(seal_rejects_nothing, history_.is_sealed, false)) [[unlikely]] {
+    if (history_.is_sealed) [[unlikely]] {
       if (std::size_t const size = history_access::reject_if_change(*this, command, out))
         return size;
     }
     index.value += history_.index_offset;
+    auto const dated = synod_date_scope();
     if (!command.empty() && command.front() == static_cast<std::byte>(session_verb::direct))
       return direct(index, command.subspan(1), out);
     if (command.size() == 1 && command.front() == static_cast<std::byte>(session_verb::list_limits))
@@ -97,6 +99,7 @@ class sessions {
   std::size_t query(std::span<std::byte const> question, std::span<std::byte> out) const noexcept
     requires queryable<Inner>
   {
+    auto const dated = synod_date_scope();
     return inner_.query(question, out);
   }
 
@@ -108,6 +111,7 @@ class sessions {
     if (protocol_ != 0) fold.number(protocol_);
     if (cluster_id_ != 0) fold.number(cluster_id_);
     if (history_.era_floor != 0) fold.number(history_.era_floor);
+    if (calendar_.unix_ms != 0) fold.number(calendar_.packed());
     if (history_.is_sealed) fold.number(1);
     fold.number(open_.size());
     open_.for_each([&](session const& each) { each.add_to(fold); });
@@ -156,6 +160,7 @@ class sessions {
     whole.progress_.has_new_limits =
         read->history.has_limits && !detail::load_limits(whole.inner_, read->settings.limits);
     whole.now_ = read->now;
+    whole.calendar_ = read->calendar;
     whole.nodes_ = std::move(read->nodes);
     whole.protocol_ = read->protocol;
     whole.cluster_id_ = read->cluster_id;
@@ -196,11 +201,18 @@ class sessions {
   std::uint64_t cluster_id() const noexcept { return cluster_id_; }
   /// The replicated time.
   instant now() const noexcept { return now_; }
+  /// The date that was logged last, in milliseconds of Unix time; 0: none.
+  std::uint64_t unix_ms() const noexcept { return calendar_.unix_ms; }
+  /// For synod's nodes, when they call `Inner` themselves.
+  synod::detail::date_scope synod_date_scope() const noexcept {
+    return synod::detail::date_scope{{now_, calendar_.unix_ms, calendar_.stands_still}};
+  }
   /// When a session or something in `Inner` ends by itself.
   std::optional<instant> next_deadline() const noexcept {
     std::optional<instant> first;
     if (session const* const next = open_.first_to_expire()) first = next->deadline();
     if constexpr (keeps_time<Inner> || expires<Inner>) {
+      auto const dated = synod_date_scope();
       auto const inner = inner_.next_deadline();
       if (inner && (!first || *inner < *first)) first = inner;
     }
@@ -208,7 +220,7 @@ class sessions {
   }
   /// An error where the nodes have agreed on what this program does not know, and that of `Inner`.
   error halted() const noexcept {
-    if (SYNOD_MUTANT(old_program_goes_on, protocol_ > limits_.known_protocol, false)) {
+    if (protocol_ > limits_.known_protocol) {
       return detail::newer_program;
     }
     if (progress_.halt.code != errc::ok) return progress_.halt;
@@ -219,6 +231,15 @@ class sessions {
     auto const written = encode_command(session_advance{to}, out);
     return written ? *written : static_cast<std::size_t>(written.error().place);
   }
+  /// The same with a date, which follows the time. Nodes of 0.3.0 cannot read it.
+  static std::size_t advance_dated(instant to, std::uint64_t unix_ms,
+                                   std::span<std::byte> out) noexcept {
+    std::size_t const size = advance(to, out);
+    if (size + sizeof unix_ms <= out.size())
+      synod::detail::byte_writer{out.data() + size}.put(unix_ms);
+    return size + sizeof unix_ms;
+  }
+
   /// Room for any response; for those to `session_direct` only if `Inner` tells how large its own
   /// become.
   std::size_t max_response_bytes() const noexcept {
@@ -259,7 +280,7 @@ class sessions {
     }
     if (history_.has_limits) history_access::save_settings(*this, history);
     detail::save(now_, nodes_, protocol_, cluster_id_, history, open_, out, history_.read_lease,
-                 SYNOD_MUTANT(snapshot_forgets_the_seal, history_.is_sealed, false));
+                 history_.is_sealed, calendar_.packed());
   }
 
   static session_response answered(session_status status, log_index session = {}) noexcept {
@@ -282,7 +303,7 @@ class sessions {
       case session_verb::request: return on<session_request>(index, body, out);
       case session_verb::keep_alive: return on<session_keep_alive>(index, body);
       case session_verb::close: return on<session_close>(index, body);
-      case session_verb::advance: return on<session_advance>(index, body);
+      case session_verb::advance: return on<session_advance>(index, take_date(body));
       case session_verb::nodes: return take_nodes(body, false);
       case session_verb::amend_nodes: return take_nodes(body, true);
       case session_verb::protocol: return take_protocol(body);
@@ -324,12 +345,10 @@ class sessions {
     response.sequence = request.sequence;
     session* client = open_.find(request.session);
     if (client == nullptr) {
-      client = SYNOD_MUTANT(
-          session_recreated, nullptr,
-          open_.last() == nullptr ? &add(request.session, limits_.max_timeout) : nullptr);
+      client = nullptr;
     }
     if (client == nullptr) return response.status = session_status::no_session, response;
-    if (SYNOD_MUTANT(session_not_refreshed, true, false)) open_.refresh(*client, now_);
+    open_.refresh(*client, now_);
     if (request.sequence < request.first_outstanding ||
         request.sequence < client->first_outstanding()) {
       return response.status = session_status::stale, response;
@@ -339,7 +358,7 @@ class sessions {
       return response.status = session_status::too_many_outstanding, response;
     }
     stored_reply& reply = client->reply_to(request.sequence);
-    if (SYNOD_MUTANT(session_executes_again, reply.sequence != request.sequence, true)) {
+    if (reply.sequence != request.sequence) {
       response.response = execute(index, request, reply, out);
     }
     response.status = reply.status;
@@ -363,24 +382,34 @@ class sessions {
 
   session_response run(log_index index, session_advance const& command) noexcept {
     instant const later = command.now < now_ ? now_ : command.now;
-    now_ = SYNOD_MUTANT(session_time_goes_back, later, command.now);
+    now_ = later;
+    auto const dated = synod_date_scope();
     if constexpr (keeps_time<Inner> || expires<Inner>) {
-      if (SYNOD_MUTANT(session_keeps_time_to_itself, true, false)) tell_inner(index);
+      tell_inner(index);
     }
     session const* next = open_.first_to_expire();
-    while (next != nullptr && SYNOD_MUTANT(session_outlives_its_deadline, next->deadline() <= now_,
-                                           next->deadline() < now_)) {
+    while (next != nullptr && next->deadline() <= now_) {
       end(*next);
       next = open_.first_to_expire();
     }
     return answered(session_status::ok);
   }
 
+  // Returns the body of a `session_advance` without its date, if it has one.
+  std::span<std::byte const> take_date(std::span<std::byte const> body) noexcept {
+    std::uint64_t unix_ms = 0;
+    if (body.size() != sizeof(instant) + sizeof unix_ms) return body;
+    synod::detail::byte_reader{body, sizeof(instant)}.get(unix_ms);
+    if (unix_ms - 1 >= synod::detail::max_unix_ms) return body;
+    calendar_.take(unix_ms);
+    return body.first(sizeof(instant));
+  }
+
   // A `session_protocol`.
   session_response take_protocol(auto const& body) noexcept {
     auto const version = decode<std::uint32_t>(body);
     if (!version) return answered(session_status::bad_command);
-    if (SYNOD_MUTANT(protocol_falls, *version > protocol_, true)) protocol_ = *version;
+    if (*version > protocol_) protocol_ = *version;
     // In an earlier log, an initial member arrived late and could not read a snapshot with limits.
     if (protocol_ != 0 && protocol_ < history_version) history_.has_limits = false;
     history_access::store_members(*this);
@@ -388,8 +417,7 @@ class sessions {
   }
   // A `session_nodes` or a `session_amend_nodes`. Logs before protocol 6 rejected the second.
   session_response take_nodes(std::span<std::byte const> body, bool amends) noexcept {
-    bool const is_known = SYNOD_MUTANT(amends_before_all_know, protocol_, limits_.known_protocol) >=
-                          amended_nodes_version;
+    bool const is_known = protocol_ >= amended_nodes_version;
     // Read member by member: the codec of an optional is dear to compile.
     synod::detail::byte_reader from{body};
     std::span<std::byte const> list;
@@ -403,8 +431,7 @@ class sessions {
     if (!is_read || from.at() != body.size() || list.empty() || list.size() > max_node_list_bytes) {
       return answered(session_status::bad_command);
     }
-    if (SYNOD_MUTANT(amends_any_list, compares && !detail::are_equal(instead_of, nodes_), false))
-      return answered(session_status::stale);
+    if (compares && !detail::are_equal(instead_of, nodes_)) return answered(session_status::stale);
     nodes_.assign(list.begin(), list.end());
     return answered(session_status::ok);
   }
@@ -476,6 +503,7 @@ class sessions {
 
   session_limits limits_;
   instant now_;
+  synod::detail::calendar_state calendar_;
   std::vector<std::byte> nodes_;
   std::uint32_t protocol_ = 0;
   std::uint64_t cluster_id_ = 0;

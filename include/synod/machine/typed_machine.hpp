@@ -18,30 +18,32 @@
 #include <vector>
 
 #include "synod/base/compiler.hpp"
-#include "synod/base/contract.hpp"
+#include "synod/base/detail/contract.hpp"
 #include "synod/base/detail/type_name.hpp"
-#include "synod/base/mutant.hpp"
 #include "synod/base/result.hpp"
-#include "synod/machine/agreed_version.hpp"
 #include "synod/machine/calls.hpp"
-#include "synod/machine/context.hpp"
+#include "synod/machine/detail/agreed_version.hpp"
 #include "synod/machine/detail/append.hpp"
 #include "synod/machine/detail/call_encoding.hpp"
 #include "synod/machine/detail/call_name.hpp"
 #include "synod/machine/detail/call_responses.hpp"
 #include "synod/machine/detail/call_terms.hpp"
+#include "synod/machine/detail/context.hpp"
 #include "synod/machine/detail/execution.hpp"
 #include "synod/machine/detail/failed_command.hpp"
 #include "synod/machine/detail/frozen_copy.hpp"
 #include "synod/machine/detail/known_version.hpp"
+#include "synod/machine/detail/limit_visitor.hpp"
 #include "synod/machine/detail/machine_hooks.hpp"
+#include "synod/machine/detail/migration.hpp"
+#include "synod/machine/detail/state_layouts.hpp"
+#include "synod/machine/detail/state_machine.hpp"
 #include "synod/machine/detail/typed_checks.hpp"
-#include "synod/machine/limit_visitor.hpp"
 #include "synod/machine/part.hpp"
-#include "synod/machine/state_machine.hpp"
-#include "synod/reflect/encoding_budget.hpp"
+#include "synod/reflect/detail/chunk_writer.hpp"
+#include "synod/reflect/detail/encoding_budget.hpp"
+#include "synod/reflect/detail/open_struct.hpp"
 #include "synod/reflect/fingerprint.hpp"
-#include "synod/reflect/open_struct.hpp"
 
 namespace synod::inline SYNOD_ABI {
 
@@ -55,8 +57,9 @@ namespace synod::inline SYNOD_ABI {
 ///
 /// A command is its number (2 bytes, little-endian) and its members; an answer begins with a byte:
 /// 1, and what the machine returned; or 0 alone, for bytes that are no call of this machine; or 0
-/// and 1, for a `query` that threw; or 0, 2 and the status of a rejection. Calls,
-/// answers and the machine itself may get further members (reflect/open_struct.hpp).
+/// and 1, for a `query` that threw; or 0, 2 and the status of a rejection. Calls, answers and the
+/// machine itself may get further members (reflect/detail/open_struct.hpp), and so may the structs
+/// within them (detail/described_calls.hpp, detail/state_layouts.hpp).
 /// Each part (machine/part.hpp) has numbers and an agreed version of its own.
 template <class Machine>
 class typed_machine {
@@ -66,6 +69,7 @@ class typed_machine {
 
  public:
   using synod_checked_wrapper = void;
+  static constexpr detail::date_use synod_date_use = detail::date_use_with_parts<Machine>();
 
   /// Stands for the answer of an `apply` that returns void.
   struct nothing {};
@@ -77,8 +81,11 @@ class typed_machine {
     SYNOD_CALL_ON_RVALUE(value)
   };
 
-  typed_machine() = default;
-  explicit typed_machine(Machine initial) : machine_(std::move(initial)) {}
+  /// A new state counts as version 0, so this runs all migrations.
+  typed_machine() { migrate_initial_state(); }
+  explicit typed_machine(Machine initial) : machine_(std::move(initial)) {
+    migrate_initial_state();
+  }
 
   Machine const& value() const& noexcept { return machine_; }
   Machine value() const&& { return machine_; }
@@ -89,6 +96,8 @@ class typed_machine {
     static agreed_version const nothing_told;
     return n == 0 ? agreed_ : n <= agreed_parts_.size() ? agreed_parts_[n - 1] : nothing_told;
   }
+  /// Whether some call must be described, although it has the layout of this program.
+  bool describes_calls() const noexcept { return describes_calls_ || !has_agreed(); }
   /// What this program knows: of the machine, and of each part.
   static std::vector<machine_version> known_versions() {
     using routing = detail::routing<Machine>;
@@ -101,7 +110,7 @@ class typed_machine {
     } else {
       known.push_back(detail::version_known<Machine>(all_calls{}));
     }
-    if (SYNOD_MUTANT(layouts_lack_the_schema, true, false)) detail::add_schemas(known, types());
+    detail::add_schemas(known, types());
     return known;
   }
 
@@ -135,12 +144,7 @@ class typed_machine {
 
   /// What a node says when it starts, in place of a call.
   static std::vector<std::byte> announcement(node_id from, std::vector<node_id> nodes) {
-    std::vector<std::byte> bytes;
-    auto const known = known_versions();
-    machine::detail::append(bytes, detail::announcement_number,
-                            version_announcement{{from, known[0]}, std::move(nodes)});
-    for (std::size_t i = 1; i < lists; ++i) machine::detail::append(bytes, known[i]);
-    return bytes;
+    return detail::announcement_of(from, std::move(nodes), known_versions());
   }
 
   /// What the machine said to such a call. Error: `bad_input`, for bytes that are no answer to it,
@@ -149,10 +153,10 @@ class typed_machine {
   static auto decode_answer(std::span<std::byte const> bytes) {
     using said = answer_of<Machine, Call>;
     using decoded = std::conditional_t<std::is_void_v<said>, nothing, said>;
-    if (bytes.empty() || bytes[0] != std::byte{1}) {
+    if (bytes.empty() || (bytes[0] != std::byte{1} && bytes[0] != detail::described_response)) {
       return result<decoded>{error{errc::bad_input, "call: the machine does not know it", 0}};
     }
-    return detail::decode_any_form<decoded>(bytes.subspan(1));
+    return detail::decode_response<decoded>(bytes);
   }
 
   std::size_t apply(context const& in, std::span<std::byte const> command,
@@ -182,6 +186,7 @@ class typed_machine {
   }
 
   void era_began(context const& in, era const& begun) noexcept {
+    if (stage_ == stage::constructed) begin_running();  // starting over would undo the era
     detail::run_era_hooks(machine_, with_version(in), begun);
   }
   void visit_limits(limit_visitor const& visit) {
@@ -192,6 +197,8 @@ class typed_machine {
   /// Makes `save` write every member that all nodes know, even one with its default value, which a
   /// later program may change. Returns how many those are.
   std::size_t store_all_members(bool is_on) {
+    // A logged initial state is final, also where it equals this one.
+    if (detail::reads_initial_state && stage_ == stage::constructed) begin_running();
     if (std::exchange(stores_all_members_, is_on) != is_on) count_stored_members();
     std::size_t total = 0;
     for (std::uint8_t const each : stored_members_) total += each;
@@ -221,10 +228,15 @@ class typed_machine {
     write_to(size);
     return size.sum;
   }
-  /// Calls `to.put(value)` for everything that `save` encodes.
+  /// Calls `to.put(value)` or `to.copy(bytes)` for everything that `save` encodes.
   void write_to(auto& to) const {
     to.put(agreed_);
-    detail::put_open(to, machine_, Machine{}, stored_members_);
+    if (stage_ == stage::undecoded) return to.copy(initial_);
+    if (stores_less_) {
+      to.copy(layouts().to_stored(encoded_state()));
+    } else {
+      detail::put_open(to, machine_, Machine{}, stored_members_);
+    }
     for (agreed_version const& each : agreed_parts_) to.put(each);
   }
   /// Whether `save` costs at most as much as encoding `budget` bytes. O(budget).
@@ -239,21 +251,30 @@ class typed_machine {
   {
     return detail::frozen_copy<typed_machine>{*this};
   }
-  /// Errors: as of `decode` and `halted`.
+  /// Errors: as of `decode` and `halted`. A snapshot that names no version has the layout that this
+  /// one has in force.
   result<typed_machine> restored(std::span<std::byte const> bytes) const {
-    typed_machine made;
+    typed_machine made{stage::running};
     detail::byte_reader from{bytes};
-    from.release_as_read();
     if (!from.get(made.agreed_)) return from.error();
-    if (SYNOD_MUTANT(snapshot_forgets_version, false, true)) made.agreed_ = {};
     made.follow_agreement();
     if (made.halted_.code != errc::ok) return made.halted_;
-    if (error const wrong = detail::get_open(from, made.machine_); wrong.code != errc::ok)
-      return wrong;
-    while (from.at() < bytes.size() && made.agreed_parts_.size() < max_parts) {
-      if (!from.get(made.agreed_parts_.emplace_back())) return from.error();
+    if (!has_agreed() && !made.has_agreed() && detail::reads_initial_state &&
+        detail::stores_structs(types())) {
+      made.keep_initial_state(bytes.subspan(from.at()));
+    } else {
+      if constexpr (lists > 1) made.agreed_parts_ = detail::part_versions_in(bytes, made.agreed_);
+      if (!made.agreed_parts_.empty()) made.follow_agreement();
+      if (made.halted_.code != errc::ok) return made.halted_;
+      auto const stored = (made.has_agreed() ? made : *this).layouts();
+      if (error const wrong = made.read_state(from, bytes, stored); wrong.code != errc::ok)
+        return wrong;
+      made.agreed_parts_.clear();
+      while (from.at() < bytes.size() && made.agreed_parts_.size() < max_parts) {
+        if (!from.get(made.agreed_parts_.emplace_back())) return from.error();
+      }
+      if (!from.at_end()) return from.error();
     }
-    if (!from.at_end()) return from.error();
     made.follow_agreement();
     if (made.halted_.code != errc::ok) return made.halted_;
     made.store_all_members(stores_all_members_);
@@ -272,14 +293,124 @@ class typed_machine {
   static constexpr auto offsets = detail::list_offsets(typename detail::routing<Machine>::lists{});
   static constexpr std::size_t lists = offsets.size() - 1;
 
+  using version_list = std::array<std::uint32_t, lists>;
+
+  /// The first announcement may name an earlier version than this program's. Until then, `initial_`
+  /// has the state from which that one is derived.
+  enum class stage : std::uint8_t {
+    running,
+    constructed,  // before the migrations
+    logged,       // in an unknown layout, which may be this program's
+    undecoded     // in another layout
+  };
+
+  explicit typed_machine(stage first) : stage_(first) {}
+
   static detail::program_types types() noexcept {
     return detail::describe_program<Machine, true>();
   }
 
+  // --- the layout and the version of the state ---
+
+  detail::state_layouts layouts() const { return {types(), agreed_, agreed_parts_}; }
+  std::vector<std::byte> encoded_state() const {
+    detail::size_counter size;
+    detail::put_open(size, machine_, Machine{}, stored_members_);
+    std::vector<std::byte> bytes(size.sum);
+    detail::chunk_writer to{std::span{bytes}};
+    detail::put_open(to, machine_, Machine{}, stored_members_);
+    return bytes;
+  }
+  /// Reads into a new `machine_`, and leaves `from` after the state.
+  error read_state(detail::byte_reader& from, std::span<std::byte const> bytes,
+                   detail::state_layouts const& stored) {
+    if (!stored.differ()) {
+      from.release_as_read();
+      return detail::get_open(from, machine_);
+    }
+    std::vector<std::byte> own;
+    auto const left = stored.to_own(bytes.subspan(from.at()), own);
+    if (!left)
+      return {errc::bad_input, "machine: the state does not have its stored types", from.at()};
+    from = detail::byte_reader{bytes, bytes.size() - *left};
+    detail::byte_reader converted{own};
+    return detail::get_open(converted, machine_);
+  }
+  bool replace_state(std::span<std::byte const> bytes, detail::state_layouts const& stored) {
+    machine_ = Machine{};
+    detail::byte_reader from{bytes};
+    return read_state(from, bytes, stored).code == errc::ok && from.at_end();
+  }
+  bool replace_state_but_limits(std::span<std::byte const> bytes) {
+    std::vector<std::uint64_t> limits;
+    detail::read_limits(*this, [&](detail::limit_view const& one) { limits.push_back(one.value); });
+    bool const is_readable = replace_state(bytes, layouts());
+    std::size_t next = 0;
+    detail::change_limits(*this, [&](detail::limit_view const& one) {
+      return next < limits.size() ? limits[next++] : one.value;
+    });
+    return is_readable;
+  }
+  void keep_initial_state(std::span<std::byte const> bytes) {
+    initial_.assign(bytes.begin(), bytes.end());
+    stage_ = replace_state(initial_, layouts()) ? stage::logged : stage::undecoded;
+  }
+  void migrate_initial_state() {
+    if constexpr (detail::has_migrations<Machine>) {
+      initial_ = encoded_state();
+      stage_ = stage::constructed;
+      detail::run_migrations(machine_, version_list{}.data(), own_versions().data());
+    }
+  }
+  static version_list own_versions() {
+    version_list own{};
+    for (std::size_t list = 0; auto const& known : known_versions()) own[list++] = known.rules;
+    return own;
+  }
+  version_list versions_in_force() const noexcept {
+    version_list all{};
+    for (std::size_t list = 0; list < lists; ++list) all[list] = agreed(list).in_force.rules;
+    return all;
+  }
+  /// At the first announcement or command. Returns whether the state is now that of version 0.
+  SYNOD_COLD bool begin_running() {
+    stage const was = std::exchange(stage_, stage::running);
+    std::vector<std::byte> const initial = std::exchange(initial_, {});
+    bool is_readable = was != stage::undecoded;
+    bool const starts_over =
+        was == stage::constructed && has_agreed() && versions_in_force() != own_versions();
+    if (starts_over) {
+      is_readable = replace_state(initial, {types(), {}, {}});
+    } else if (stores_less_ && (was == stage::logged || was == stage::undecoded)) {
+      // Decoding it again would undo what was logged since.
+      std::vector<std::byte> own;
+      if (!is_readable || layouts().to_own(initial, own) != 0U || own != initial)
+        is_readable = replace_state_but_limits(initial);
+    }
+    if (!is_readable && halted_.code == errc::ok) halted_ = detail::unreadable_initial_state;
+    return starts_over;
+  }
+  /// `before` was in force. Replicas that have restored a snapshot lack what this program has put
+  /// into the members that were not stored, so all replicas reset those.
+  SYNOD_COLD void reset_new_members(detail::state_layouts const& before) {
+    if (!replace_state(before.to_stored(encoded_state()), before))
+      halted_ = {errc::unknown,
+                 "machine: a new member changes the order or equality of a map's keys"};
+  }
+  void migrate([[maybe_unused]] version_list const& before) noexcept {
+    if constexpr (detail::has_migrations<Machine>) {
+      version_list const now = versions_in_force();
+      if (now == before) return;
+      halted_ = detail::try_migration(
+          [&] { detail::run_migrations(machine_, before.data(), now.data()); });
+    }
+  }
+
+  // --- calls ---
+
   context with_version(context in) const noexcept {
     if constexpr (has_version<Machine>) {
-      in.version = SYNOD_MUTANT(acts_by_own_version, has_agreed(), false) ? agreed_.in_force.rules
-                                                                          : Machine::version;
+      in.version = has_agreed() ? agreed_.in_force.rules : Machine::version;
     }
     return in;
   }
@@ -301,6 +432,7 @@ class typed_machine {
     std::size_t const number = detail::number_of_call(bytes);
     if constexpr (Commands) {
       if (number == detail::announcement_number) return self.hear(in, members_in(bytes), out);
+      if (self.stage_ != stage::running) self.begin_running();
     }
     std::size_t const list = number / detail::numbers_per_list;
     if (list >= lists) return not_understood(out);
@@ -309,13 +441,16 @@ class typed_machine {
     detail::call_terms const& terms = self.terms_[at];
     if constexpr (Commands) {
       // What some nodes do not know of a command, no node does.
-      if (SYNOD_MUTANT(calls_before_all_know, !terms.is_in_force, false))
-        return not_understood(out);
-      if (terms.knows_more &&
-          SYNOD_MUTANT(members_before_all_know, !self.has_agreed_type(bytes), false))
-        return not_understood(out);
+      if (!terms.is_in_force) return not_understood(out);
+      if (terms.knows_more && !self.has_agreed_type(bytes)) return not_understood(out);
       if (detail::take_rejection(in, bytes))
         return detail::write_rejection(call_status::not_supported, out);
+    }
+    if (terms.needs_translation || detail::call_translation::may_be_described(bytes)) [[unlikely]] {
+      return detail::translate_call(types(), self.agreed(list), terms, Commands, bytes, out,
+                                    [&](detail::call_terms const& translated) {
+                                      return handlers[at](self, in, translated, bytes, out);
+                                    });
     }
     return handlers[at](self, in, terms, bytes, out);
   }
@@ -331,8 +466,7 @@ class typed_machine {
   }
   /// A node keeps a command out of the log if only the keys of a map are wrong with it.
   SYNOD_COLD void halt_if_valid(context const& in, std::span<std::byte const> command) {
-    if (SYNOD_MUTANT(skips_undecodable_commands, detail::is_checked_command(), false) &&
-        has_agreed_type(command))
+    if (detail::is_checked_command() && has_agreed_type(command))
       halted_ = detail::undecodable_command(in, command, types());
   }
 
@@ -356,10 +490,8 @@ class typed_machine {
       } else {
         Call call{};
         detail::call_head head;
-        std::size_t const members = SYNOD_MUTANT(members_before_all_know, Commands, false)
-                                        ? terms.members
-                                        : detail::all_members;
-        if (detail::get_any_form(members_in(bytes), call, head, members).code != errc::ok) {
+        std::size_t const members = Commands ? terms.members : detail::all_members;
+        if (detail::get_any_form(terms.members_of(bytes), call, head, members).code != errc::ok) {
           if constexpr (Commands) self.halt_if_valid(in, bytes);
           return not_understood(out);
         }
@@ -368,16 +500,12 @@ class typed_machine {
             return not_understood(out);
           synod::detail::current_call_name = &synod::detail::qualified_type_name<Call>;
         }
-        detail::response_sink const sink{out, head.form, terms.response_members};
+        detail::response_sink const sink{out, head.form, terms.response_members, terms.spill()};
 #if defined(__cpp_exceptions)
         try {
           return detail::execute_call(self.machine_, in, call, sink);
-        } catch (std::exception const& wrong) {
-          if (Commands)
-            detail::thrown_at(in, synod::detail::qualified_type_name<Call>(), wrong.what(), bytes);
         } catch (...) {
-          if (Commands)
-            detail::thrown_at(in, synod::detail::qualified_type_name<Call>(), "something", bytes);
+          if (Commands) detail::thrown_at(in, synod::detail::qualified_type_name<Call>(), bytes);
         }
         if (out.size() >= 2) out[0] = std::byte{0}, out[1] = std::byte{1};
         return 2;
@@ -401,6 +529,9 @@ class typed_machine {
     if (!is_read || !from.at_end() || in.session != log_index{}) return not_understood(out);
 
     bool const is_first = !has_agreed();
+    version_list before = versions_in_force();
+    std::optional<detail::state_layouts> stored;
+    if (stores_less_) stored = layouts();
     bool has_new_types = detail::hear_types(agreed_, news, is_first);
     while (agreed_parts_.size() < parts) agreed_parts_.emplace_back();
     for (std::size_t i = 0; i < agreed_parts_.size(); ++i) {
@@ -412,6 +543,15 @@ class typed_machine {
       detail::current_command->needs_snapshot = true;
     [[maybe_unused]] std::uint32_t const added_parts = follow_agreement();
     count_stored_members();
+    if (is_first && !begin_running()) before = versions_in_force();
+    if (halted_.code == errc::ok && stored && !stored->stores_like(layouts()))
+      reset_new_members(*stored);
+    if (is_first || stored) follow_agreement();  // for the parts of a new `machine_`
+    // The constructor has migrated the initial state without a date, and a snapshot may have that.
+    detail::logged_date const date = detail::current_date;
+    if (is_first) detail::current_date = {};
+    if (halted_.code == errc::ok) migrate(before);
+    detail::current_date = date;
     bool const has_schema = static_cast<bool>(detail::schema_of(agreed_.in_force));
     if constexpr (detail::is_composed<Machine>) {
       if (has_schema) detail::catch_up_with_era(machine_, in, added_parts);
@@ -444,6 +584,9 @@ class typed_machine {
       if (list < lists)
         detail::derive_terms(known[list], agreed(list), terms_.data() + offsets[list]);
     }
+    describes_calls_ = false;
+    for (detail::call_terms const& each : terms_) describes_calls_ |= each.needs_translation;
+    stores_less_ = halted_.code == errc::ok && layouts().differ();
     std::size_t at = 0;
     std::uint32_t added = 0;
     detail::for_each_part(machine_, [&](auto& one) {
@@ -467,6 +610,10 @@ class typed_machine {
   std::array<detail::call_terms, offsets.back()> terms_{};
   std::array<std::uint8_t, lists> stored_members_{};
   bool stores_all_members_ = false;
+  bool stores_less_ = false;  // some nested struct has a member that is not in force
+  bool describes_calls_ = false;
+  stage stage_ = stage::running;
+  std::vector<std::byte> initial_;
   error halted_;
 };
 

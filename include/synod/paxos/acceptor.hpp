@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: BSL-1.0
 // The acceptor of single-decree Paxos (Lamport, "Paxos Made Simple", 2001, section 2.2).
+// Its names are public; its path is not.
 #pragma once
 
 #include <concepts>
 #include <optional>
 
-#include "synod/base/abi.hpp"
-#include "synod/base/mutant.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/paxos/proposal.hpp"
 
 namespace synod::inline SYNOD_ABI::paxos {
@@ -29,7 +29,7 @@ struct acceptor {
   /// higher number is promised.
   constexpr bool accept(proposal<Value> const& p) noexcept {
     if (p.number < promised) return false;
-    promised = SYNOD_MUTANT(P02, p.number, promised);
+    promised = p.number;
     accepted = p;
     return true;
   }

@@ -9,11 +9,12 @@
 // Acceptors accept in the order of the log, so that there are no gaps to fill. Entries keep the
 // ballot in which they were first proposed; the first one that a leader proposes commits those
 // before it.
+// Its names are public; its path is not.
 #pragma once
 
 #include <concepts>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/paxos/phase_one.hpp"
 #include "synod/paxos/with.hpp"
 #include "synod/raft/core.hpp"

@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: BSL-1.0
 // The learner of single-decree Paxos (Lamport, "Paxos Made Simple", 2001, section 2.3).
+// Its names are public; its path is not.
 #pragma once
 
 #include <concepts>
 #include <cstddef>
 #include <optional>
 
-#include "synod/base/abi.hpp"
-#include "synod/base/mutant.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/paxos/proposal.hpp"
 #include "synod/quorum/majority.hpp"
 #include "synod/quorum/system.hpp"
@@ -31,7 +31,7 @@ class learner {
 
   /// An acceptor has accepted this proposal. True where a quorum now has.
   constexpr bool accepted(std::size_t acceptor, proposal<Value> const& p) noexcept {
-    bool const is_same = SYNOD_MUTANT(P05, p.number == latest_.number, p.value == latest_.value);
+    bool const is_same = p.number == latest_.number;
     if (!is_same) {
       if (p.number < latest_.number) return false;
       latest_ = p;

@@ -23,10 +23,9 @@
 #include <cstdint>
 #include <optional>
 
-#include "synod/base/abi.hpp"
-#include "synod/base/ids.hpp"
-#include "synod/base/mutant.hpp"
-#include "synod/consensus/ballots.hpp"
+#include "synod/base/detail/abi.hpp"
+#include "synod/base/detail/ids.hpp"
+#include "synod/consensus/detail/ballots.hpp"
 #include "synod/consensus/log.hpp"
 #include "synod/quorum/tally.hpp"
 #include "synod/raft/append.hpp"
@@ -46,7 +45,7 @@ using synod::next_ballot;
 /// The order in which logs hold more of what may have been chosen: the ballot of the last entry,
 /// then the length.
 constexpr bool holds_more(log_position one, log_position other) noexcept {
-  if (SYNOD_MUTANT(paxos_longest_log, one.ballot == other.ballot, true)) {
+  if (one.ballot == other.ballot) {
     return one.index > other.index;
   }
   return one.ballot > other.ballot;
@@ -98,8 +97,7 @@ class phase_one {
       promise.total = s.log.last().ballot.value;
       if (promised && request.yes) add_entries(node, request.position, promise);
     });
-    bool const may_win =
-        SYNOD_MUTANT(paxos_waits_for_losers, Config::pre_vote || request.yes, true);
+    bool const may_win = Config::pre_vote || request.yes;
     if (!may_win || request.position.index < node.host.storage().base().index) s.deadline = due;
   }
 
@@ -118,7 +116,7 @@ class phase_one {
   /// Its own promise is on its disk, or what it has taken over.
   void on_persisted(auto& node) noexcept {
     if (!is_taking_over_) return count(node, node.state.options.self, true);
-    if (SYNOD_MUTANT(paxos_leads_half_way, node.state.log.last() == most_, true)) lead(node);
+    if (node.state.log.last() == most_) lead(node);
   }
   /// The leader hands over to this node.
   void on_timeout_now(auto& node) noexcept { prepare(node, true); }
@@ -140,8 +138,7 @@ class phase_one {
   template <class System, std::size_t N>
   static bool may_lead(raft::state<System, N> const& s, auto const& request) noexcept {
     bool const knows_members = request.who == s.in_force.who;
-    return SYNOD_MUTANT(paxos_promises_former_members, knows_members, true) ||
-           !holds_more(s.log.last(), request.position);
+    return knows_members || !holds_more(s.log.last(), request.position);
   }
 
   /// After a restart the ballot is not used again.
@@ -157,12 +154,10 @@ class phase_one {
   void count(raft::step_context<Config, Host>& node, node_id voter, bool promised) noexcept {
     auto& s = node.state;
     verdict const promises = s.count_vote(voter, promised);
-    bool const has_quorum = SYNOD_MUTANT(
-        P09, promises == verdict::won,
-        raft::commit_quorum<typename Config::quorum>(s.in_force.who).is_quorum(s.votes.yes()));
+    bool const has_quorum = promises == verdict::won;
     if (!has_quorum) return;
     if (s.role == role::pre_candidate) return prepare(node);
-    if (SYNOD_MUTANT(paxos_keeps_own_log, holder_ == s.options.self, true)) return lead(node);
+    if (holder_ == s.options.self) return lead(node);
     is_taking_over_ = true;
     ask_after(node, s.log.last());
   }

@@ -1,14 +1,15 @@
 // SPDX-License-Identifier: BSL-1.0
 // Proposals of single-decree Paxos: a value and its number.
+// Its names are public; its path is not.
 #pragma once
 
 #include <compare>
 #include <concepts>
 #include <cstdint>
 
-#include "synod/base/abi.hpp"
-#include "synod/base/ids.hpp"
-#include "synod/base/text_stream.hpp"
+#include "synod/base/detail/abi.hpp"
+#include "synod/base/detail/ids.hpp"
+#include "synod/base/detail/text_stream.hpp"
 
 namespace synod::inline SYNOD_ABI::paxos {
 

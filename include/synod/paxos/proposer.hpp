@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: BSL-1.0
 // The proposer of single-decree Paxos (Lamport, "Paxos Made Simple", 2001, section 2.2).
+// Its names are public; its path is not.
 #pragma once
-
-#include "synod/base/detail/suspend_macros.inc"
 
 #include <algorithm>
 #include <concepts>
@@ -10,11 +9,10 @@
 #include <cstdint>
 #include <optional>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/base/detail/backoff.hpp"
-#include "synod/base/mutant.hpp"
-#include "synod/base/random.hpp"
-#include "synod/base/time.hpp"
+#include "synod/base/detail/random.hpp"
+#include "synod/base/detail/time.hpp"
 #include "synod/paxos/proposal.hpp"
 #include "synod/quorum/majority.hpp"
 #include "synod/quorum/system.hpp"
@@ -39,9 +37,9 @@ class proposer {
   /// once: when a quorum has promised the number of this attempt. What comes later says nothing.
   constexpr bool promised(std::size_t acceptor, proposal_number const& n,
                           std::optional<proposal<Value>> const& accepted) noexcept {
-    bool const is_current = SYNOD_MUTANT(P06, n == number_, n.proposer == number_.proposer);
+    bool const is_current = n == number_;
     if (!is_current || may_propose()) return false;
-    if (accepted && (!highest_ || SYNOD_MUTANT(P03, accepted->number > highest_->number, false))) {
+    if (accepted && (!highest_ || accepted->number > highest_->number)) {
       highest_ = accepted;
     }
     promises_.vote(acceptor, true);
@@ -97,5 +95,3 @@ class retry_timer {
 };
 
 }  // namespace synod::inline SYNOD_ABI::paxos
-
-#include "synod/base/detail/restore_macros.inc"

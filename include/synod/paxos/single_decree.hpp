@@ -23,16 +23,15 @@
 #include <cstdint>
 #include <optional>
 
-#include "synod/base/any_duration.hpp"
-#include "synod/base/contract.hpp"
-#include "synod/base/ids.hpp"
-#include "synod/base/mutant.hpp"
+#include "synod/base/detail/any_duration.hpp"
+#include "synod/base/detail/contract.hpp"
+#include "synod/base/detail/ids.hpp"
+#include "synod/base/detail/time.hpp"
 #include "synod/base/result.hpp"
-#include "synod/base/time.hpp"
 #include "synod/consensus/detail/host_hooks.hpp"
+#include "synod/consensus/detail/protocol.hpp"
+#include "synod/consensus/detail/record_store.hpp"
 #include "synod/consensus/log.hpp"
-#include "synod/consensus/protocol.hpp"
-#include "synod/consensus/record_store.hpp"
 #include "synod/paxos/acceptor.hpp"
 #include "synod/paxos/learner.hpp"
 #include "synod/paxos/proposer.hpp"
@@ -204,9 +203,8 @@ class single_decree {
   void prepare(instant now, auto& host) noexcept {
     deadline_ = retry_.next(now);
     std::uint64_t const above = std::max(highest_round_, acceptor_.promised.round);
-    highest_round_ = SYNOD_MUTANT(P04, above, highest_round_) + 1;
-    proposer_ = {{highest_round_, options_.self, SYNOD_MUTANT(P04, life_, life{1})},
-                 options_.who.members.size()};
+    highest_round_ = above + 1;
+    proposer_ = {{highest_round_, options_.self, life_}, options_.who.members.size()};
     send_all({decree_phase::prepare, proposer_.number(), {}}, writes_.nothing(), host);
   }
 
@@ -216,8 +214,8 @@ class single_decree {
     bool const is_new = m.number != acceptor_.promised;
     acceptor_.prepare(m.number);
     if (is_new) host.write(acceptor_, writes_.issue());
-    host.send(from, {message{decree_phase::promise, m.number, acceptor_.accepted},
-                     SYNOD_MUTANT(P01, writes_.latest(), writes_.nothing())});
+    host.send(from,
+              {message{decree_phase::promise, m.number, acceptor_.accepted}, writes_.latest()});
   }
 
   // Phase 2 (a).

@@ -10,11 +10,11 @@
 #include <cstddef>
 #include <optional>
 
-#include "synod/quorum/common_slots.hpp"
+#include "synod/quorum/detail/common_slots.hpp"
 #include "synod/quorum/detail/tree_proof.hpp"
+#include "synod/quorum/detail/truth_table.hpp"
+#include "synod/quorum/detail/two_quorums.hpp"
 #include "synod/quorum/system.hpp"
-#include "synod/quorum/truth_table.hpp"
-#include "synod/quorum/two_quorums.hpp"
 
 namespace synod::inline SYNOD_ABI {
 

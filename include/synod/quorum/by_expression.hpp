@@ -2,17 +2,19 @@
 // A quorum expression over the ids of nodes, as a rule for protocols.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <array>
 #include <cstddef>
 #include <cstdint>
 #include <span>
 #include <string_view>
 
-#include "synod/base/ids.hpp"
-#include "synod/quorum/common_slots.hpp"
+#include "synod/base/detail/ids.hpp"
+#include "synod/quorum/detail/common_slots.hpp"
+#include "synod/quorum/detail/quorum_rule.hpp"
 #include "synod/quorum/expression.hpp"
 #include "synod/quorum/must_intersect.hpp"
-#include "synod/quorum/quorum_rule.hpp"
 #include "synod/quorum/voter_set.hpp"
 
 namespace synod::inline SYNOD_ABI {
@@ -93,3 +95,5 @@ struct by_expression {
 };
 
 }  // namespace synod::inline SYNOD_ABI
+
+#include "synod/base/detail/restore_macros.inc"

@@ -2,15 +2,17 @@
 // The usual rules of who counts how much: votes by node, and groups of nodes.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <array>
 #include <cstddef>
 #include <cstdint>
 #include <span>
 
-#include "synod/base/ids.hpp"
+#include "synod/base/detail/ids.hpp"
 #include "synod/base/result.hpp"
+#include "synod/quorum/detail/quorum_rule.hpp"
 #include "synod/quorum/hierarchy.hpp"
-#include "synod/quorum/quorum_rule.hpp"
 #include "synod/quorum/voter_set.hpp"
 #include "synod/quorum/weighted.hpp"
 
@@ -66,3 +68,5 @@ struct by_groups {
 };
 
 }  // namespace synod::inline SYNOD_ABI
+
+#include "synod/base/detail/restore_macros.inc"

@@ -2,10 +2,11 @@
 // Quorums that meet in enough voters although some of them lie (Malkhi & Reiter 1998).
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <cstddef>
 #include <cstdint>
 
-#include "synod/base/mutant.hpp"
 #include "synod/base/result.hpp"
 #include "synod/quorum/system.hpp"
 
@@ -65,7 +66,7 @@ class byzantine_system {
   static constexpr std::size_t quorum_size(std::size_t n, std::size_t b) noexcept {
     if constexpr (Kind == byzantine::dissemination) return (n + b + 2) / 2;
     if constexpr (Kind == byzantine::masking) {
-      return (n + SYNOD_MUTANT(masking_by_plain_intersection, 2 * b, b) + 2) / 2;
+      return (n + 2 * b + 2) / 2;
     }
     return (2 * n + 2 * b + 2) / 3;
   }
@@ -80,3 +81,5 @@ using masking = byzantine_system<byzantine::masking>;
 using opaque = byzantine_system<byzantine::opaque>;
 
 }  // namespace synod::inline SYNOD_ABI
+
+#include "synod/base/detail/restore_macros.inc"

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: BSL-1.0
 // The commit index: how far a quorum has come.
+// Its names are public; its path is not.
 #pragma once
 
 #include <cstddef>
@@ -9,8 +10,7 @@
 #include <type_traits>
 
 #include "synod/base/compiler.hpp"
-#include "synod/base/ids.hpp"
-#include "synod/base/mutant.hpp"
+#include "synod/base/detail/ids.hpp"
 #include "synod/quorum/detail/selection.hpp"
 #include "synod/quorum/joint.hpp"
 #include "synod/quorum/majority.hpp"
@@ -39,8 +39,7 @@ inline constexpr Key least_key =
 // by a voter that has nothing, which leaves the number that makes a majority as it is.
 template <class Key, class At>
 constexpr Key median_of_rare(std::size_t n, At at, Key none, Key if_empty) noexcept {
-  // Not const: such an initialiser is evaluated while compiling, where no mutant is in force.
-  Key padding = SYNOD_MUTANT(R11, none, static_cast<Key>(~none));
+  Key padding = none;
   switch (n) {
     case 0: return if_empty;
     case 1: return at(0);
@@ -72,8 +71,7 @@ SYNOD_ALWAYS_INLINE constexpr Key reached_by_quorum(System const& system, std::s
     auto const neutral = [&] { return n == 0 ? if_empty() : static_cast<Key>(~least_key<Key>); };
     Key const by_old = reached_by_quorum<Set>(old, old.size(), at, none, neutral);
     Key const by_new = reached_by_quorum<Set>(next, next.size(), at_new, none, neutral);
-    return SYNOD_MUTANT(Q04, lower(by_old, by_new),
-                        greatest_reached<Set>(majority{n}, n, at, none));
+    return lower(by_old, by_new);
   } else if constexpr (std::is_same_v<System, majority>) {
     // The usual sizes here, since a call costs as much as the network of three.
     if (n == 3) [[likely]] {

@@ -17,7 +17,7 @@
 #include <utility>
 #include <vector>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/base/named_error.hpp"
 #include "synod/base/result.hpp"
 #include "synod/quorum/detail/counting_rule.hpp"

@@ -15,8 +15,8 @@
 #include <type_traits>
 #include <utility>
 
-#include "synod/quorum/fixed_text.hpp"
-#include "synod/quorum/quorum_formula.hpp"
+#include "synod/quorum/detail/fixed_text.hpp"
+#include "synod/quorum/detail/quorum_formula.hpp"
 
 namespace synod::inline SYNOD_ABI {
 

@@ -7,7 +7,6 @@
 #include <cstddef>
 #include <initializer_list>
 
-#include "synod/base/mutant.hpp"
 #include "synod/base/result.hpp"
 #include "synod/quorum/threshold.hpp"
 
@@ -47,7 +46,7 @@ class fast_quorums {
     if (2 * classic <= n) {
       return error{errc::bad_input, "fast: two classic quorums may be disjoint", n / 2 + 1};
     }
-    if (SYNOD_MUTANT(fast_met_once, classic + 2 * fast <= 2 * n, classic + fast <= n)) {
+    if (classic + 2 * fast <= 2 * n) {
       return error{errc::bad_input,
                    "fast: a classic quorum may be disjoint from the intersection of two fast ones",
                    (2 * n - classic) / 2 + 1};

@@ -9,7 +9,7 @@
 #include <cstddef>
 #include <utility>
 
-#include "synod/quorum/quorum_formula.hpp"
+#include "synod/quorum/detail/quorum_formula.hpp"
 
 namespace synod::inline SYNOD_ABI {
 

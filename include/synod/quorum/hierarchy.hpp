@@ -2,13 +2,14 @@
 // Voters in groups: a majority of the groups, each by a majority of its own.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <array>
 #include <cstddef>
 #include <cstdint>
 #include <initializer_list>
 #include <span>
 
-#include "synod/base/mutant.hpp"
 #include "synod/base/result.hpp"
 #include "synod/quorum/detail/slot_index.hpp"
 #include "synod/quorum/system.hpp"
@@ -57,7 +58,7 @@ class basic_hierarchy {
     std::size_t groups = 0;
     for (std::size_t slot = 0; slot < members.size(); ++slot) {
       auto const& [name, weight] = members[slot];
-      if (name == grouped::nowhere || SYNOD_MUTANT(weightless_groups_count, weight == 0, false)) {
+      if (name == grouped::nowhere || weight == 0) {
         made.add(slot, 0, 0);
         continue;
       }
@@ -75,8 +76,7 @@ class basic_hierarchy {
     }
     if (groups == 0) return error{errc::empty, "hierarchy: all weights are zero", 0};
     for (std::size_t group = 0; group < groups; ++group) {
-      made.needed_[group] =
-          SYNOD_MUTANT(Q03, totals[group] / 2 + 1, totals[group] / 2 + totals[group] % 2);
+      made.needed_[group] = totals[group] / 2 + 1;
     }
     made.groups_ = static_cast<std::uint16_t>(groups);
     made.size_ = static_cast<std::uint16_t>(members.size());
@@ -174,3 +174,5 @@ struct running_sums<basic_hierarchy<Capacity>> {
 using hierarchy = basic_hierarchy<64>;
 
 }  // namespace synod::inline SYNOD_ABI
+
+#include "synod/base/detail/restore_macros.inc"

@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: BSL-1.0
 // Both of two systems: how a group changes its members.
+// Its names are public; its path is not.
 #pragma once
 
 #include <cstddef>
 #include <cstdint>
 #include <span>
 
-#include "synod/base/mutant.hpp"
 #include "synod/base/result.hpp"
 #include "synod/quorum/system.hpp"
 
@@ -52,7 +52,7 @@ class joint {
   constexpr bool is_quorum(Set const& set) const noexcept {
     bool const by_old = old_.size() == 0 || old_.is_quorum(set.within(old_.size()));
     bool const by_new = next_.size() == 0 || next_.is_quorum(set.dropping(first_new()));
-    return SYNOD_MUTANT(Q04, by_old && by_new && size_ > 0, 2 * set.within(size_).size() > size_);
+    return by_old && by_new && size_ > 0;
   }
 
   constexpr Old const& old_half() const& noexcept { return old_; }

@@ -2,11 +2,12 @@
 // The plain majority.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <cstddef>
 #include <cstdint>
 #include <source_location>
 
-#include "synod/base/mutant.hpp"
 #include "synod/base/result.hpp"
 #include "synod/quorum/system.hpp"
 
@@ -39,9 +40,7 @@ class majority {
   }
 
   constexpr std::size_t size() const noexcept { return voters_; }
-  constexpr std::size_t votes_needed() const noexcept {
-    return SYNOD_MUTANT(Q03, voters_ / 2u + 1u, (voters_ + 1u) / 2u);
-  }
+  constexpr std::size_t votes_needed() const noexcept { return voters_ / 2u + 1u; }
   template <std::size_t Words>
   constexpr bool is_quorum(basic_voter_set<Words> const& set) const noexcept {
     return set.within(voters_).size() >= votes_needed();
@@ -54,3 +53,5 @@ class majority {
 };
 
 }  // namespace synod::inline SYNOD_ABI
+
+#include "synod/base/detail/restore_macros.inc"

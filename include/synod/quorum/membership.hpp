@@ -11,9 +11,9 @@
 #include <span>
 
 #include "synod/base/compiler.hpp"
-#include "synod/base/contract.hpp"
-#include "synod/base/fixed_vector.hpp"
-#include "synod/base/ids.hpp"
+#include "synod/base/detail/contract.hpp"
+#include "synod/base/detail/fixed_vector.hpp"
+#include "synod/base/detail/ids.hpp"
 #include "synod/base/result.hpp"
 #include "synod/quorum/joint.hpp"
 #include "synod/quorum/majority.hpp"

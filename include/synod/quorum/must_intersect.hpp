@@ -13,7 +13,7 @@
 #include <utility>
 
 #include "synod/quorum/analysis.hpp"
-#include "synod/quorum/fixed_text.hpp"
+#include "synod/quorum/detail/fixed_text.hpp"
 #include "synod/quorum/three_systems.hpp"
 
 namespace synod::inline SYNOD_ABI {

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: BSL-1.0
 // Counting votes by the name of the voter.
+// Its names are public; its path is not.
 #pragma once
 
 #include <array>
@@ -12,10 +13,10 @@
 #include <utility>
 
 #include "synod/base/detail/char_array.hpp"
-#include "synod/base/ids.hpp"
+#include "synod/base/detail/ids.hpp"
 #include "synod/base/named_error.hpp"
 #include "synod/base/result.hpp"
-#include "synod/hash/little_endian.hpp"
+#include "synod/hash/detail/little_endian.hpp"
 #include "synod/quorum/detail/slot_index.hpp"
 #include "synod/quorum/detail/voter_name.hpp"
 #include "synod/quorum/tally.hpp"

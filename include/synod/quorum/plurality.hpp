@@ -11,7 +11,6 @@
 #include <span>
 #include <type_traits>
 
-#include "synod/base/mutant.hpp"
 #include "synod/base/result.hpp"
 #include "synod/quorum/system.hpp"
 
@@ -130,8 +129,8 @@ class plurality {
     bool const first_wins = rule_ == tie_rule::elect_first && candidates_ > 0;
     if (second_ < candidates_) {
       // As many as it can still get; where equal is not enough for it, one more is needed.
-      std::uint64_t const at_most = votes_[second_] + SYNOD_MUTANT(votes_out_forgotten, out_, 0);
-      bool const loses_ties = SYNOD_MUTANT(ties_elect, first_wins && leader_ < second_, true);
+      std::uint64_t const at_most = votes_[second_] + out_;
+      bool const loses_ties = first_wins && leader_ < second_;
       if (at_most > votes_[leader_] || (at_most == votes_[leader_] && !loses_ties)) {
         return {out_ == 0 ? plurality_state::tied : plurality_state::open, 0};
       }

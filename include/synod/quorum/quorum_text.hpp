@@ -10,8 +10,8 @@
 #include <string_view>
 
 #include "synod/quorum/detail/expression_parser.hpp"
-#include "synod/quorum/fixed_text.hpp"
-#include "synod/quorum/quorum_formula.hpp"
+#include "synod/quorum/detail/fixed_text.hpp"
+#include "synod/quorum/detail/quorum_formula.hpp"
 
 namespace synod::inline SYNOD_ABI {
 

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: BSL-1.0
 // What a quorum system is: a monotone predicate over sets of voters.
+// Its names are public; its path is not.
 #pragma once
 
 #include <concepts>

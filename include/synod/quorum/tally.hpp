@@ -2,13 +2,14 @@
 // Counting votes by slot.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <concepts>
 #include <cstddef>
 #include <cstdint>
 #include <source_location>
 #include <type_traits>
 
-#include "synod/base/mutant.hpp"
 #include "synod/quorum/majority.hpp"
 #include "synod/quorum/system.hpp"
 
@@ -64,8 +65,7 @@ class running_verdict {
       is_quorum = system.is_quorum(said_yes);
     } else {
       Set const no = heard.without(said_yes);
-      is_quorum = SYNOD_MUTANT(lost_by_noes, system.is_quorum(no.complement(system.size())),
-                               !system.is_quorum(no));
+      is_quorum = system.is_quorum(no.complement(system.size()));
     }
     if (is_quorum == yes) verdict_ = yes ? verdict::won : verdict::lost;
   }
@@ -122,15 +122,14 @@ class tally {
   constexpr verdict vote(std::size_t slot, bool yes) noexcept {
     // Without a branch, since nothing here can be predicted; and so that the next vote waits for
     // one instruction of this one.
-    bool const member = slot < SYNOD_MUTANT(strangers_vote, system_.size(), Set::max_slots);
+    bool const member = slot < system_.size();
     std::size_t const word = Set::max_slots == 64 || !member ? 0 : slot / 64;
     std::uint64_t const bit = std::uint64_t{member} << slot % 64;
-    std::uint64_t const news =
-        bit & ~SYNOD_MUTANT(second_thoughts_count, heard_, yes ? yes_ : no()).word(word);
+    std::uint64_t const news = bit & ~heard_.word(word);
     heard_.insert_in_word(word, bit);
     yes_.insert_in_word(word, news & -std::uint64_t{yes});
     if constexpr (counting_system<System>) {
-      counts_.add(SYNOD_MUTANT(R03, news != 0, yes), yes);
+      counts_.add(news != 0, yes);
     } else if constexpr (keeps_verdict) {
       if (news != 0) counts_.add(system_, slot, yes, yes_, heard_);
     }
@@ -145,16 +144,13 @@ class tally {
     if constexpr (counting_system<System>) {
       std::size_t const needed = system_.votes_needed();
       bool const won = counts_.yes() >= needed;
-      bool const lost = SYNOD_MUTANT(lost_by_noes, system_.size() < needed + counts_.no(),
-                                     counts_.no() >= needed);
+      bool const lost = system_.size() < needed + counts_.no();
       return static_cast<verdict>(int{won} | int{lost && !won} << 1);  // again no branch
     } else if constexpr (keeps_verdict) {
       return counts_.now(system_);
     } else {
       if (system_.is_quorum(yes_)) return verdict::won;
-      bool const can_win =
-          SYNOD_MUTANT(lost_by_noes, system_.is_quorum(no().complement(system_.size())),
-                       !system_.is_quorum(no()));
+      bool const can_win = system_.is_quorum(no().complement(system_.size()));
       return can_win ? verdict::pending : verdict::lost;
     }
   }
@@ -189,3 +185,5 @@ template <std::integral Voters>
 tally(Voters) -> tally<majority>;
 
 }  // namespace synod::inline SYNOD_ABI
+
+#include "synod/base/detail/restore_macros.inc"

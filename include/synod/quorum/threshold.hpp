@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: BSL-1.0
 // Any k of n.
+// Its names are public; its path is not.
 #pragma once
-
-#include "synod/base/detail/suspend_macros.inc"
 
 #include <cstddef>
 #include <cstdint>
@@ -61,5 +60,3 @@ class threshold {
 };
 
 }  // namespace synod::inline SYNOD_ABI
-
-#include "synod/base/detail/restore_macros.inc"

@@ -9,7 +9,7 @@
 #include <span>
 #include <vector>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/base/result.hpp"
 #include "synod/quorum/named_tally.hpp"
 #include "synod/quorum/value_tally.hpp"

@@ -17,15 +17,15 @@
 #include <utility>
 #include <vector>
 
-#include "synod/base/abi.hpp"
 #include "synod/base/compiler.hpp"
+#include "synod/base/detail/abi.hpp"
+#include "synod/base/detail/text_stream.hpp"
 #include "synod/base/named_error.hpp"
 #include "synod/base/result.hpp"
-#include "synod/base/text_stream.hpp"
 #include "synod/quorum/detail/ballot_box.hpp"
+#include "synod/quorum/detail/print.hpp"
 #include "synod/quorum/detail/unique_list.hpp"
 #include "synod/quorum/electorate.hpp"
-#include "synod/quorum/print.hpp"
 
 #define SYNOD_STORE_THE_ELECTORATE \
   SYNOD_DELETED("store the electorate in a variable first, or use tally_of(voters, rule)")

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: BSL-1.0
 // A set of voters by their slots: their positions 0 .. n-1 among the members of a quorum system.
+// Its names are public; its path is not.
 #pragma once
 
 #include <array>
@@ -8,8 +9,8 @@
 #include <cstdint>
 #include <source_location>
 
-#include "synod/base/abi.hpp"
-#include "synod/base/contract.hpp"
+#include "synod/base/detail/abi.hpp"
+#include "synod/base/detail/contract.hpp"
 
 namespace synod::inline SYNOD_ABI {
 

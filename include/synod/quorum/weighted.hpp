@@ -2,13 +2,14 @@
 // Voters with more than one vote (Gifford 1979).
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <array>
 #include <cstddef>
 #include <cstdint>
 #include <initializer_list>
 #include <span>
 
-#include "synod/base/mutant.hpp"
 #include "synod/base/result.hpp"
 #include "synod/quorum/system.hpp"
 
@@ -79,7 +80,7 @@ class basic_weighted {
     if (total == 0) return error{errc::empty, "weighted: all weights are zero", 0};
     made.size_ = static_cast<std::uint16_t>(n);
     made.total_ = total;
-    made.needed_ = SYNOD_MUTANT(Q03, total / 2 + 1, total / 2 + total % 2);
+    made.needed_ = total / 2 + 1;
     return made;
   }
 
@@ -157,3 +158,5 @@ class basic_weighted_pair {
 using weighted_pair = basic_weighted_pair<64>;
 
 }  // namespace synod::inline SYNOD_ABI
+
+#include "synod/base/detail/restore_macros.inc"

@@ -2,10 +2,11 @@
 // Voters of which some store no payload.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <cstddef>
 #include <cstdint>
 
-#include "synod/base/mutant.hpp"
 #include "synod/base/result.hpp"
 #include "synod/quorum/system.hpp"
 
@@ -53,7 +54,7 @@ class witnessed {
   constexpr std::size_t size() const noexcept { return system_.size(); }
   constexpr bool is_quorum(Set const& set) const noexcept {
     std::size_t const held = (set & storing_).size();
-    return SYNOD_MUTANT(witnesses_are_enough, held >= copies_, true) && system_.is_quorum(set);
+    return held >= copies_ && system_.is_quorum(set);
   }
   /// The system without the rule, which elects.
   constexpr System const& plain() const& noexcept { return system_; }
@@ -71,3 +72,5 @@ class witnessed {
 };
 
 }  // namespace synod::inline SYNOD_ABI
+
+#include "synod/base/detail/restore_macros.inc"

@@ -2,20 +2,17 @@
 // AppendEntries (Raft, section 5.3): a leader replicates entries and commits those on a quorum.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <cstddef>
 #include <cstdint>
 #include <optional>
 #include <type_traits>
 
-#include "synod/base/abi.hpp"
 #include "synod/base/compiler.hpp"
-#include "synod/base/ids.hpp"
-#include "synod/base/mutant.hpp"
+#include "synod/base/detail/abi.hpp"
+#include "synod/base/detail/ids.hpp"
+#include "synod/consensus/detail/log_view.hpp"
+#include "synod/consensus/detail/progress.hpp"
 #include "synod/consensus/log.hpp"
-#include "synod/consensus/log_view.hpp"
-#include "synod/consensus/progress.hpp"
 #include "synod/raft/message.hpp"
 #include "synod/raft/role.hpp"
 #include "synod/raft/snapshot.hpp"
@@ -58,11 +55,8 @@ SYNOD_ALWAYS_INLINE inline bool next_append(auto const& node, std::size_t place,
   log_index const first = peer.next_index;
   bool const probing = peer.state == replication_state::probe;
   content.previous.index = previous(first);
-  // False except in the mutant. Not `const`: constant evaluation would disable the mutant.
-  bool from_compacted = SYNOD_MUTANT(R08, false, probing && first <= storage.base().index);
-  if (!with_entries || first > s.log.last_index() || from_compacted) {
-    std::optional<ballot> const term =
-        from_compacted ? ballot{} : log.ballot_at(content.previous.index);
+  if (!with_entries || first > s.log.last_index()) {
+    std::optional<ballot> const term = log.ballot_at(content.previous.index);
     if (term) content.previous.ballot = *term;
     return term.has_value();
   }
@@ -105,8 +99,7 @@ SYNOD_ALWAYS_INLINE inline bool can_read([[maybe_unused]] auto const& node,
 SYNOD_ALWAYS_INLINE inline void fill_append(auto const& s, append_content const& next,
                                             auto& request) noexcept {
   request.position = {next.previous.index, next.previous.ballot};
-  request.commit =
-      SYNOD_MUTANT(Z04, s.commit, s.commit < next.previous.index ? s.commit : next.previous.index);
+  request.commit = s.commit;
   request.entry_term = next.entry_term;
   request.kind = next.kind;
   request.count = next.count;
@@ -140,7 +133,7 @@ inline bool has_room_in_flight(auto const& node, progress const& peer) noexcept 
     if (peer.in_flight() == 0 || peer.state != replication_state::replicate) return true;
     log_index const base = storage.base().index;
     log_index const first = next(peer.match_index < base ? base : peer.match_index);
-    if (SYNOD_MUTANT(window_counts_no_bytes, first >= peer.next_index, true)) return true;
+    if (first >= peer.next_index) return true;
     return storage.bytes_of(first, previous(peer.next_index)) <
            node.state.options.max_in_flight_bytes;
   }
@@ -155,8 +148,7 @@ SYNOD_NOINLINE bool is_losing_its_vote(auto const& node, std::size_t place) noex
   auto const& last = node.state.in_force;
   if (node.state.commit >= last.at.index || last.who.members[place].votes()) return false;
   auto const before = node.host.storage().configuration_before(last.at.index);
-  return SYNOD_MUTANT(demotes_before_commit, before && votes_in(before->who, node.peer(place)),
-                      false);
+  return before && votes_in(before->who, node.peer(place));
 }
 
 /// Sends the follower its missing entries, up to the in-flight limits.
@@ -200,8 +192,7 @@ SYNOD_ALWAYS_INLINE inline void announce_commit(auto& node) noexcept {
 SYNOD_NOINLINE void learn_commit(auto& node, log_position at) noexcept {
   auto& s = node.state;
   if (at.index <= s.commit) return;
-  if (!SYNOD_MUTANT(commits_another_entry, node.log().holds(at), at.index <= s.log.last_index()))
-    return;
+  if (!node.log().holds(at)) return;
   s.commit = at.index;
   node.host.decided(s.commit);
 }
@@ -246,7 +237,7 @@ SYNOD_NOINLINE verification compare_logs(state<System, N> const& s, View const& 
   if (same < end && same < last) {
     log_position const first_new{next(same), request.entry_term};
     // The last entry from `first_new` on with term `entry_term`; `same` if `first_new` conflicts.
-    log_index const last_matching = SYNOD_MUTANT(R07, log.last_of_ballot(first_new), last);
+    log_index const last_matching = log.last_of_ballot(first_new);
     same = last_matching < end ? last_matching : end;
     if (same < end && same < last) {
       v.truncate_after = {same, same == previous.index ? previous.ballot : request.entry_term};
@@ -269,7 +260,7 @@ SYNOD_NOINLINE void truncate_after(auto& node, log_position kept) noexcept {
   auto& s = node.state;
   s.log.truncate_after(kept);
   s.on_disk.truncated_after(kept.index);
-  if (SYNOD_MUTANT(configuration_outlives_its_entry, s.in_force.at.index > kept.index, false)) {
+  if (s.in_force.at.index > kept.index) {
     s.adopt(*node.host.storage().configuration_before(next(kept.index)));
   }
 }
@@ -289,9 +280,7 @@ SYNOD_ALWAYS_INLINE inline void append_missing(auto& node, auto const& request,
   node.state.log.append(*b.entries);
   b.skip = v.already_in_log;  // the store skips this many of the message's entries
   if (request.kind == entry_kind::configuration) {
-    if (SYNOD_MUTANT(R16, true, request.commit >= first.index)) {
-      node.state.adopt({b.entries->first, *request.who});
-    }
+    node.state.adopt({b.entries->first, *request.who});
     b.who = request.who;
   }
   node.write(b);
@@ -309,11 +298,11 @@ SYNOD_NOINLINE void reject_append(auto& node, node_id to, auto const& request,
 SYNOD_ALWAYS_INLINE inline void accept_append(auto& node, node_id from, auto const& request,
                                               log_index matched) noexcept {
   auto& s = node.state;
-  log_index const match = SYNOD_MUTANT(R06, matched, s.log.last_index());
+  log_index const match = matched;
   log_index const commit = request.commit < match ? request.commit : match;
   bool const rose = commit > s.commit;
   if (rose) s.commit = commit;
-  node.acknowledge(from, SYNOD_MUTANT(R10, matched, s.log.last_index()));
+  node.acknowledge(from, matched);
   if (rose) node.host.decided(s.commit);
 }
 
@@ -323,7 +312,7 @@ SYNOD_NOINLINE void handle_append(auto& node, node_id from, auto const& request)
     return node.send(from, node.needs_term(), message_type::append_reply, [](auto&) {});
   }
   if (!follow_leader(node, from)) return;
-  if (SYNOD_MUTANT(follows_other_rules, s.quorums.contradicts(request), false)) {
+  if (s.quorums.contradicts(request)) {
     return node.stop(
         {errc::bad_option, "raft: the leader has another quorum rule than this node", from.value});
   }
@@ -357,7 +346,7 @@ SYNOD_ALWAYS_INLINE inline bool advance_commit(state<System, N>& s, log_index ma
   log_index const quorum_match = reached_by_quorum(
       s, s.on_disk.last(), [&](std::size_t place) { return s.peers[place].match_index; });
   bool const own_term = quorum_match >= s.term_start;
-  if (quorum_match <= s.commit || !SYNOD_MUTANT(R05, own_term, true)) return false;
+  if (quorum_match <= s.commit || !own_term) return false;
   s.commit = quorum_match;
   return true;
 }
@@ -372,7 +361,6 @@ SYNOD_ALWAYS_INLINE inline void handle_acknowledgement(auto& node, std::size_t p
   if (can_take_over) [[unlikely]]
     heartbeat_at_once(s, node.now);  // the heartbeat sends timeout_now
   bool const rose = may_commit(node.host) && advance_commit(s, match);
-  if (SYNOD_MUTANT(Z06, false, match == s.term_start)) peer.sent(s.log.last_index());
   if (peer.next_index <= s.log.last_index()) replicate_to(node.copy(), place);
   if (rose) announce_commit(node);
 }
@@ -384,9 +372,7 @@ inline void handle_append_reply(auto& node, std::size_t place, auto const& reply
   peer.is_lagging = reply.total != 0;
   if (peer.state == replication_state::snapshot) {
     if (!reply.yes || match < node.host.storage().base().index) return;
-    if (SYNOD_MUTANT(OM12, match > s.log.last_index(),
-                     peer.chunk_timeout > progress{}.chunk_timeout))
-      return;
+    if (match > s.log.last_index()) return;
     peer.become_probe(match);
   }
   if (!reply.yes) {
@@ -400,5 +386,3 @@ inline void handle_append_reply(auto& node, std::size_t place, auto const& reply
 }
 
 }  // namespace synod::inline SYNOD_ABI::raft
-
-#include "synod/base/detail/restore_macros.inc"

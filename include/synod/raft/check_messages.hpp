@@ -8,8 +8,8 @@
 #include <cstdint>
 #include <initializer_list>
 
-#include "synod/base/abi.hpp"
-#include "synod/base/text_stream.hpp"
+#include "synod/base/detail/abi.hpp"
+#include "synod/base/detail/text_stream.hpp"
 #include "synod/consensus/log.hpp"
 #include "synod/raft/message.hpp"
 

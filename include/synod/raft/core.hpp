@@ -4,8 +4,8 @@
 // Ongaro and Ousterhout, "In Search of an Understandable Consensus Algorithm" (2014; the section
 // numbers are those of the extended version), and Ongaro's dissertation. This file dispatches
 // events. The data types are defined in with.hpp (`Config`), options.hpp, hard_state.hpp,
-// message.hpp, quorums.hpp, state.hpp, step_context.hpp and consensus/progress.hpp; the rules, to
-// be read in this order, in failover.hpp, role.hpp, lease.hpp, removal.hpp, snapshot.hpp,
+// message.hpp, quorums.hpp, state.hpp, step_context.hpp and consensus/detail/progress.hpp; the
+// rules, to be read in this order, in failover.hpp, role.hpp, lease.hpp, removal.hpp, snapshot.hpp,
 // append.hpp, vote.hpp, read_index.hpp, detail/follower_read.hpp, transfer.hpp, members.hpp (after
 // quorum/membership.hpp), heartbeat.hpp and detail/admission.hpp. Startup is in recovery.hpp;
 // detail/reports.hpp, invariants.hpp, print.hpp and description.hpp only inspect a state or a
@@ -13,39 +13,35 @@
 // requests, messages, decisions (a new commit index), reports. Words are explained in
 // docs/glossary.md.
 //
-// `SYNOD_MUTANT(name, a, b)` is `a`; `b` is a known wrong rule, which the tests must notice. A name
-// such as R01, Z04 or OM03 is only the label by which tests/CMakeLists.txt picks it.
-//
 // Short names in all these files: `s` is the state, `node` a `step_context` (or a `node_id`, where
 // declared so), `f` a message, `who` a membership or a set of voters, and `System` the quorum
 // system, pair or rule (by default the majority). `place` is an index into the member list; `life`
 // numbers the starts of a node on its disk.
+// Its names are public; its path is not.
 #pragma once
-
-#include "synod/base/detail/suspend_macros.inc"
 
 #include <concepts>
 #include <cstddef>
 #include <cstdint>
 #include <optional>
 
-#include "synod/base/abi.hpp"
 #include "synod/base/compiler.hpp"
-#include "synod/base/contract.hpp"
-#include "synod/base/ids.hpp"
-#include "synod/base/mutant.hpp"
+#include "synod/base/detail/abi.hpp"
+#include "synod/base/detail/contract.hpp"
+#include "synod/base/detail/ids.hpp"
+#include "synod/base/detail/time.hpp"
 #include "synod/base/result.hpp"
-#include "synod/base/time.hpp"
+#include "synod/consensus/detail/fingerprint.hpp"
 #include "synod/consensus/detail/host_hooks.hpp"
-#include "synod/consensus/fingerprint.hpp"
+#include "synod/consensus/detail/log_protocol.hpp"
+#include "synod/consensus/detail/protocol.hpp"
 #include "synod/consensus/log.hpp"
-#include "synod/consensus/log_protocol.hpp"
-#include "synod/consensus/protocol.hpp"
 #include "synod/quorum/system.hpp"
 #include "synod/raft/append.hpp"
 #include "synod/raft/detail/admission.hpp"
 #include "synod/raft/detail/follower_read.hpp"
 #include "synod/raft/detail/host_checks.hpp"
+#include "synod/raft/detail/print.hpp"
 #include "synod/raft/detail/reports.hpp"
 #include "synod/raft/detail/steady_state.hpp"
 #include "synod/raft/hard_state.hpp"
@@ -54,7 +50,6 @@
 #include "synod/raft/members.hpp"
 #include "synod/raft/message.hpp"
 #include "synod/raft/options.hpp"
-#include "synod/raft/print.hpp"
 #include "synod/raft/read_index.hpp"
 #include "synod/raft/recovery.hpp"
 #include "synod/raft/removal.hpp"
@@ -230,7 +225,7 @@ class core {
     if (leads() && place < s_.member_count()) s_.peers[place].has_replied = false;
     if constexpr (Config::pre_vote) {
       if (!is_running() || s_.role != role::follower) return;
-      if (SYNOD_MUTANT(OM03, s_.leader != event.with, !s_.leader)) return;
+      if (s_.leader != event.with) return;
       if (s_.is_voter()) start_failover(s_, now);
     }
   }
@@ -489,5 +484,3 @@ class core {
 };
 
 }  // namespace synod::inline SYNOD_ABI::raft
-
-#include "synod/base/detail/restore_macros.inc"

@@ -3,14 +3,16 @@
 // Not in raft.hpp, so that the core needs no reflection.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <cstddef>
 
-#include "synod/base/any_duration.hpp"
+#include "synod/base/detail/any_duration.hpp"
 #include "synod/consensus/log.hpp"
-#include "synod/quorum/description.hpp"
+#include "synod/quorum/detail/description.hpp"
 #include "synod/raft/message.hpp"
-#include "synod/reflect/base_types.hpp"
 #include "synod/reflect/detail/accessor.hpp"
+#include "synod/reflect/detail/base_types.hpp"
 
 namespace synod::inline SYNOD_ABI {
 
@@ -44,3 +46,5 @@ struct boost::hana::accessors_impl<synod::any_duration> {
     return hana::make_tuple(SYNOD_ACCESSOR(synod::any_duration, ns));
   }
 };
+
+#include "synod/base/detail/restore_macros.inc"

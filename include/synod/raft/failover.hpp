@@ -9,9 +9,8 @@
 #include <cstddef>
 #include <cstdint>
 
-#include "synod/base/abi.hpp"
-#include "synod/base/mutant.hpp"
-#include "synod/base/time.hpp"
+#include "synod/base/detail/abi.hpp"
+#include "synod/base/detail/time.hpp"
 #include "synod/raft/state.hpp"
 
 namespace synod::inline SYNOD_ABI::raft {
@@ -33,7 +32,6 @@ void start_failover(state<System, N>& s, instant now) noexcept {
   std::size_t const turns = after == 0 ? 0 : after - 1;
   s.deadline = now + duration{failover_round(s).ns / s.member_count() * turns};
   s.leader.reset();
-  if (SYNOD_MUTANT(OM02, false, true)) s.vote.reset();
   s.quick_elections = max_quick_elections;
 }
 

@@ -2,10 +2,12 @@
 // The state a node persists besides its log (figure 2 of the paper), and its stored form.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <optional>
 
-#include "synod/base/abi.hpp"
-#include "synod/base/ids.hpp"
+#include "synod/base/detail/abi.hpp"
+#include "synod/base/detail/ids.hpp"
 #include "synod/consensus/log.hpp"
 
 namespace synod::inline SYNOD_ABI::raft {
@@ -26,3 +28,5 @@ struct term_and_vote {
 };
 
 }  // namespace synod::inline SYNOD_ABI::raft
+
+#include "synod/base/detail/restore_macros.inc"

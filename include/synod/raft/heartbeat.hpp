@@ -6,8 +6,8 @@
 #include <cstddef>
 #include <optional>
 
-#include "synod/base/abi.hpp"
-#include "synod/base/time.hpp"
+#include "synod/base/detail/abi.hpp"
+#include "synod/base/detail/time.hpp"
 #include "synod/raft/append.hpp"
 #include "synod/raft/lease.hpp"
 #include "synod/raft/members.hpp"

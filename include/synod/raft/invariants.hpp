@@ -6,9 +6,9 @@
 #include <cstdint>
 #include <optional>
 
-#include "synod/base/abi.hpp"
-#include "synod/base/ids.hpp"
-#include "synod/consensus/progress.hpp"
+#include "synod/base/detail/abi.hpp"
+#include "synod/base/detail/ids.hpp"
+#include "synod/consensus/detail/progress.hpp"
 #include "synod/raft/state.hpp"
 
 namespace synod::inline SYNOD_ABI::raft {

@@ -6,9 +6,8 @@
 
 #include <cstddef>
 
-#include "synod/base/abi.hpp"
-#include "synod/base/mutant.hpp"
-#include "synod/base/time.hpp"
+#include "synod/base/detail/abi.hpp"
+#include "synod/base/detail/time.hpp"
 #include "synod/raft/role.hpp"
 #include "synod/raft/state.hpp"
 #include "synod/raft/step_context.hpp"
@@ -20,7 +19,7 @@ template <class System, std::size_t N>
 bool is_quorum_active(state<System, N> const& s, instant now) noexcept {
   instant const since =
       reached_by_quorum(s, now, [&](std::size_t place) { return s.last_contact[place]; });
-  duration const silence = SYNOD_MUTANT(R27, now - since, duration{});
+  duration const silence = now - since;
   return silence <= s.options.election_timeout;
 }
 
@@ -42,9 +41,7 @@ inline bool in_lease(step_context<Config, Host> const& node) noexcept {
   auto const& s = node.state;
   if constexpr (!Config::pre_vote && !Config::check_quorum) return false;
   if (s.role == role::leader) return Config::check_quorum && is_quorum_active(s, node.now);
-  return (SYNOD_MUTANT(OM01, s.leader.has_value(), false) ||
-          SYNOD_MUTANT(votes_after_restart, s.has_restarted, false)) &&
-         is_timer_fresh(s, node.now);
+  return (s.leader.has_value() || s.has_restarted) && is_timer_fresh(s, node.now);
 }
 
 }  // namespace synod::inline SYNOD_ABI::raft

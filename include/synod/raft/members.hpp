@@ -13,14 +13,13 @@
 #include <optional>
 #include <span>
 
-#include "synod/base/abi.hpp"
 #include "synod/base/compiler.hpp"
-#include "synod/base/ids.hpp"
-#include "synod/base/mutant.hpp"
-#include "synod/base/time.hpp"
+#include "synod/base/detail/abi.hpp"
+#include "synod/base/detail/ids.hpp"
+#include "synod/base/detail/time.hpp"
+#include "synod/consensus/detail/log_protocol.hpp"
+#include "synod/consensus/detail/progress.hpp"
 #include "synod/consensus/log.hpp"
-#include "synod/consensus/log_protocol.hpp"
-#include "synod/consensus/progress.hpp"
 #include "synod/raft/lease.hpp"
 #include "synod/raft/role.hpp"
 #include "synod/raft/state.hpp"
@@ -35,7 +34,6 @@ template <class System, std::size_t N>
 void rearrange_peers(state<System, N>& s, basic_membership<N> const& next, instant now) noexcept {
   auto const peers = s.peers;
   auto const last_contact = s.last_contact;
-  if (SYNOD_MUTANT(peers_keep_their_places, false, true)) return;
   for (std::size_t place = 0; place < next.members.size(); ++place) {
     std::size_t const before = s.in_force.who.place_of(next.members[place].node);
     bool const is_new = before == s.member_count();
@@ -65,7 +63,7 @@ result<basic_membership<N>> first_configuration(basic_membership<N> who,
   }
   if (who.awaits_anybody())
     return error{errc::bad_input, "raft: new members are still catching up"};
-  return who.entered(changes, SYNOD_MUTANT(leaves_joint_unasked, false, true));
+  return who.entered(changes, false);
 }
 
 /// Leader only: appends a configuration, which takes effect immediately.
@@ -82,9 +80,8 @@ inline void configure(auto& node, auto const& who) noexcept {
 /// earlier leader's change could still take effect alongside the new change.
 template <class System, std::size_t N>
 bool may_configure(state<System, N> const& s) noexcept {
-  bool const is_committed = SYNOD_MUTANT(R17, s.commit >= s.in_force.at.index, true) &&
-                            SYNOD_MUTANT(R18, s.commit >= s.term_start, true);
-  return SYNOD_MUTANT(configures_twice, is_committed, true) && !s.writes.full();
+  bool const is_committed = s.commit >= s.in_force.at.index && s.commit >= s.term_start;
+  return is_committed && !s.writes.full();
 }
 
 /// Whether the voters that replied within the last election time-out form a quorum of `next` (of
@@ -100,8 +97,7 @@ bool has_live_quorum(state<System, N> const& s, basic_membership<N> const& next,
     std::size_t const place = s.in_force.who.place_of(voter);
     bool const works =
         voter == s.options.self ||
-        (place < s.member_count() && is_heard(s, place, now) &&
-         SYNOD_MUTANT(counts_on_who_never_replied, s.peers[place].has_replied, true));
+        (place < s.member_count() && is_heard(s, place, now) && s.peers[place].has_replied);
     outcome = heard.vote(slot++, works);
   }
   return outcome == verdict::won;
@@ -115,15 +111,14 @@ template <class System, std::size_t N>
 bool has_caught_up(state<System, N> const& s, std::size_t place) noexcept {
   progress const& peer = s.peers[place];
   return peer.state == replication_state::replicate && peer.match_index != log_index{} &&
-         !peer.is_lagging &&
-         peer.next_index > SYNOD_MUTANT(full_windows_are_behind, s.commit, s.log.last_index());
+         !peer.is_lagging && peer.next_index > s.commit;
 }
 /// Whether all `joining` members have caught up.
 template <class System, std::size_t N>
 bool joiners_caught_up(state<System, N> const& s) noexcept {
   for (std::size_t place = 0; place < s.member_count(); ++place) {
     bool const has = has_caught_up(s, place);
-    if (s.in_force.who.members[place].joining && !SYNOD_MUTANT(promotes_the_empty, has, true)) {
+    if (s.in_force.who.members[place].joining && !has) {
       return false;
     }
   }
@@ -158,7 +153,7 @@ inline void continue_change(auto& node) noexcept {
   if (s.all_vote) return;
   auto const next = next_configuration(s, node.now);
   if (!next) return;
-  if (SYNOD_MUTANT(leads_from_outside, votes_in(*next, s.options.self), true)) {
+  if (votes_in(*next, s.options.self)) {
     return configure(node, *next);
   }
   if (s.transfer_heartbeats_left != 0) {
@@ -176,7 +171,7 @@ SYNOD_NOINLINE void schedule_if_ready(auto&& node) noexcept {
   bool const can_go_on = votes_in(*next, s.options.self) ||
                          (s.transfer_heartbeats_left == 0 &&
                           best_successor(s, node.now, s.options.election_timeout) != node_id{});
-  if (SYNOD_MUTANT(hastens_in_vain, can_go_on, true)) heartbeat_at_once(s, node.now);
+  if (can_go_on) heartbeat_at_once(s, node.now);
 }
 /// If the next configuration is ready, schedules an immediate heartbeat to append it. The current
 /// step cannot append: it may already have sent messages, and a step must write before it sends.

@@ -2,17 +2,16 @@
 // The messages: RequestVote, AppendEntries and InstallSnapshot with their replies (Raft, figures 2
 // and 13), pre-vote, leadership confirmation (ReadIndex) and leadership transfer (Raft
 // dissertation, sections 9.6, 6.4 and 3.10), as one small trivially copyable struct.
+// Its names are public; its path is not.
 #pragma once
-
-#include "synod/base/detail/suspend_macros.inc"
 
 #include <cstddef>
 #include <cstdint>
 #include <optional>
 
-#include "synod/base/abi.hpp"
 #include "synod/base/compiler.hpp"
-#include "synod/base/ids.hpp"
+#include "synod/base/detail/abi.hpp"
+#include "synod/base/detail/ids.hpp"
 #include "synod/consensus/log.hpp"
 
 namespace synod::inline SYNOD_ABI::raft {
@@ -183,5 +182,3 @@ struct basic_own_messages {
 using own_messages = basic_own_messages<max_group_size>;
 
 }  // namespace synod::inline SYNOD_ABI::raft
-
-#include "synod/base/detail/restore_macros.inc"

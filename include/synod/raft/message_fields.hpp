@@ -9,7 +9,7 @@
 #include <optional>
 #include <span>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/raft/message.hpp"
 
 namespace synod::inline SYNOD_ABI::raft {

@@ -1,16 +1,15 @@
 // SPDX-License-Identifier: BSL-1.0
 // The options of a Raft node, checked when it starts.
+// Its names are public; its path is not.
 #pragma once
-
-#include "synod/base/detail/suspend_macros.inc"
 
 #include <cstdint>
 
-#include "synod/base/abi.hpp"
-#include "synod/base/any_duration.hpp"
-#include "synod/base/ids.hpp"
+#include "synod/base/detail/abi.hpp"
+#include "synod/base/detail/any_duration.hpp"
+#include "synod/base/detail/ids.hpp"
+#include "synod/base/detail/time.hpp"
 #include "synod/base/result.hpp"
-#include "synod/base/time.hpp"
 
 namespace synod::inline SYNOD_ABI::raft {
 
@@ -63,5 +62,3 @@ constexpr error check(options const& o) noexcept {
 }
 
 }  // namespace synod::inline SYNOD_ABI::raft
-
-#include "synod/base/detail/restore_macros.inc"

@@ -3,8 +3,6 @@
 // (the old and the new voters), and each half has its own quorum system (Raft, section 6).
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <array>
 #include <concepts>
 #include <cstddef>
@@ -13,16 +11,15 @@
 #include <span>
 #include <type_traits>
 
-#include "synod/base/abi.hpp"
-#include "synod/base/ids.hpp"
-#include "synod/base/mutant.hpp"
-#include "synod/consensus/fingerprint.hpp"
+#include "synod/base/detail/abi.hpp"
+#include "synod/base/detail/ids.hpp"
+#include "synod/consensus/detail/fingerprint.hpp"
 #include "synod/consensus/log.hpp"
+#include "synod/quorum/detail/quorum_rule.hpp"
+#include "synod/quorum/detail/truth_table.hpp"
 #include "synod/quorum/joint.hpp"
 #include "synod/quorum/majority.hpp"
 #include "synod/quorum/membership.hpp"
-#include "synod/quorum/quorum_rule.hpp"
-#include "synod/quorum/truth_table.hpp"
 #include "synod/raft/message.hpp"
 
 namespace synod::inline SYNOD_ABI::raft {
@@ -118,11 +115,8 @@ constexpr joint<table_for<N>, table_for<N>> both_by_rule(basic_membership<N> con
   auto const [outgoing, incoming, both] = who.counts();
   auto const voters = who.voters();
   std::span<node_id const> const all{voters.data(), voters.size()};
-  auto const made =
-      both_halves::make(table_by_rule<Rule, Elects, N>(all.first(outgoing)),
-                        table_by_rule<Rule, Elects, N>(SYNOD_MUTANT(
-                            new_half_by_old_voters, all.last(incoming), all.first(incoming))),
-                        both);
+  auto const made = both_halves::make(table_by_rule<Rule, Elects, N>(all.first(outgoing)),
+                                      table_by_rule<Rule, Elects, N>(all.last(incoming)), both);
   return made ? *made : both_halves{};
 }
 template <quorum_rule Rule, std::size_t N = max_group_size>
@@ -249,5 +243,3 @@ class quorums_in_force<Rule, N> {
 };
 
 }  // namespace synod::inline SYNOD_ABI::raft
-
-#include "synod/base/detail/restore_macros.inc"

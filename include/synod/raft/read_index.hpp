@@ -8,12 +8,11 @@
 #include <cstddef>
 #include <cstdint>
 
-#include "synod/base/abi.hpp"
 #include "synod/base/compiler.hpp"
-#include "synod/base/ids.hpp"
-#include "synod/base/mutant.hpp"
-#include "synod/consensus/log_protocol.hpp"
-#include "synod/consensus/progress.hpp"
+#include "synod/base/detail/abi.hpp"
+#include "synod/base/detail/ids.hpp"
+#include "synod/consensus/detail/log_protocol.hpp"
+#include "synod/consensus/detail/progress.hpp"
 #include "synod/raft/message.hpp"
 #include "synod/raft/role.hpp"
 #include "synod/raft/state.hpp"
@@ -41,7 +40,7 @@ inline void answer_reads(step_context<Config, Host>& node) noexcept {
     auto const confirmed = static_cast<std::uint32_t>(reached_by_quorum(
         s, std::size_t{all},
         [&](std::size_t place) -> std::size_t { return s.peers[place].confirmed; }));
-    std::uint32_t const n = SYNOD_MUTANT(reads_unconfirmed, confirmed, all);
+    std::uint32_t const n = confirmed;
     if (n == 0) return;
     for (std::uint32_t i = 0; i < n; ++i)
       node.host.read_ready(s.reads.waiting.pop_front(), s.reads.at);
@@ -73,8 +72,7 @@ template <class System, std::size_t N>
 bool may_grant_reads(state<System, N> const& s, auto const& has_confirmed) noexcept {
   std::size_t const agreed = reached_by_quorum(
       s, std::size_t{1}, [&](std::size_t place) -> std::size_t { return has_confirmed(place); });
-  return SYNOD_MUTANT(grants_reads_unconfirmed, agreed != 0, true) &&
-         SYNOD_MUTANT(grants_reads_before_own_entry, s.commit >= s.term_start, true);
+  return agreed != 0 && s.commit >= s.term_start;
 }
 
 inline void grant_read(auto& node, std::size_t place, std::uint64_t number) noexcept {
@@ -112,8 +110,7 @@ inline void handle_read_index(auto& node, node_id from, auto const& request) noe
   s.has_follower_reads = true;
   ++s.reads.round;
   s.reads.rounds_after_followers = 0;
-  for (progress& peer : s.peers)
-    peer.confirms_followers = SYNOD_MUTANT(keeps_old_confirmations, false, peer.confirms_followers);
+  for (progress& peer : s.peers) peer.confirms_followers = false;
   request_confirmations(node);
 }
 
@@ -126,7 +123,7 @@ inline void handle_confirm(auto& node, node_id from, auto const& request) noexce
   node.write_term_if_new();
   node.send(from, node.needs_term(), message_type::confirm_reply, [&](auto& reply) {
     bool const counts = request.term == node.state.term;
-    reply.number = SYNOD_MUTANT(confirms_old_terms, counts, true) ? request.number : 0;
+    reply.number = counts ? request.number : 0;
   });
 }
 

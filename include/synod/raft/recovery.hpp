@@ -2,16 +2,14 @@
 // Restores a follower's state from storage.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <cstddef>
 
-#include "synod/base/abi.hpp"
-#include "synod/base/ids.hpp"
-#include "synod/base/random.hpp"
+#include "synod/base/detail/abi.hpp"
+#include "synod/base/detail/ids.hpp"
+#include "synod/base/detail/random.hpp"
 #include "synod/base/result.hpp"
+#include "synod/consensus/detail/protocol.hpp"
 #include "synod/consensus/log.hpp"
-#include "synod/consensus/protocol.hpp"
 #include "synod/raft/hard_state.hpp"
 #include "synod/raft/options.hpp"
 #include "synod/raft/state.hpp"
@@ -97,5 +95,3 @@ state<System, N> restore(options const& chosen, basic_recovered_log<N> const& st
 }
 
 }  // namespace synod::inline SYNOD_ABI::raft
-
-#include "synod/base/detail/restore_macros.inc"

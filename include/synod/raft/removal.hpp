@@ -5,8 +5,8 @@
 
 #include <cstddef>
 
-#include "synod/base/abi.hpp"
-#include "synod/base/ids.hpp"
+#include "synod/base/detail/abi.hpp"
+#include "synod/base/detail/ids.hpp"
 #include "synod/consensus/log.hpp"
 #include "synod/raft/message.hpp"
 #include "synod/raft/state.hpp"

@@ -6,14 +6,13 @@
 #include <cstdint>
 #include <optional>
 
-#include "synod/base/abi.hpp"
 #include "synod/base/compiler.hpp"
-#include "synod/base/ids.hpp"
-#include "synod/base/mutant.hpp"
+#include "synod/base/detail/abi.hpp"
+#include "synod/base/detail/ids.hpp"
+#include "synod/base/detail/time.hpp"
 #include "synod/base/result.hpp"
-#include "synod/base/time.hpp"
+#include "synod/consensus/detail/progress.hpp"
 #include "synod/consensus/log.hpp"
-#include "synod/consensus/progress.hpp"
 #include "synod/quorum/tally.hpp"
 #include "synod/raft/failover.hpp"
 #include "synod/raft/state.hpp"
@@ -25,7 +24,7 @@ template <class System, std::size_t N>
 std::uint8_t pause_after_failed_transfer(raft::state<System, N> const& s) noexcept {
   group_member const* const self = s.in_force.who.find(s.options.self);
   bool const is_leaving = self != nullptr && (self->retiring || !self->incoming);
-  return SYNOD_MUTANT(leaving_leader_never_serves, is_leaving, false) ? 50 : 0;
+  return is_leaving ? 50 : 0;
 }
 
 }  // namespace synod::inline SYNOD_ABI::detail
@@ -77,7 +76,7 @@ template <class System, std::size_t N>
 SYNOD_ALWAYS_INLINE inline void follow(state<System, N>& s, node_id leader, instant now) noexcept {
   if (s.leader != leader) {
     s.leader = leader;
-    s.successor = SYNOD_MUTANT(R26, node_id{}, s.successor);
+    s.successor = node_id{};
     randomize_election_timeout(s);
   }
   become_follower(s, now);
@@ -157,7 +156,7 @@ entry_run become_leader(state<System, N>& s, instant now) noexcept {
   // No other node has led since this one's last transfer, if `successor` is still set.
   s.transfer_heartbeats_left =
       s.successor != node_id{} ? detail::pause_after_failed_transfer(s) : std::uint8_t{0};
-  s.successor = SYNOD_MUTANT(R26, node_id{}, s.successor);
+  s.successor = node_id{};
   s.quick_elections = 0;
   s.deadline = now + s.options.heartbeat;
   return {{s.term_start, s.term}, s.term_start, entry_kind::no_op};

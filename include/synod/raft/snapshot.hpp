@@ -3,21 +3,18 @@
 // chunk at a time.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <cstddef>
 #include <cstdint>
 #include <limits>
 #include <optional>
 
-#include "synod/base/abi.hpp"
-#include "synod/base/contract.hpp"
-#include "synod/base/ids.hpp"
-#include "synod/base/mutant.hpp"
+#include "synod/base/detail/abi.hpp"
+#include "synod/base/detail/contract.hpp"
+#include "synod/base/detail/ids.hpp"
+#include "synod/consensus/detail/log_protocol.hpp"
+#include "synod/consensus/detail/progress.hpp"
+#include "synod/consensus/detail/run_list.hpp"
 #include "synod/consensus/log.hpp"
-#include "synod/consensus/log_protocol.hpp"
-#include "synod/consensus/progress.hpp"
-#include "synod/consensus/run_list.hpp"
 #include "synod/raft/message.hpp"
 #include "synod/raft/role.hpp"
 #include "synod/raft/state.hpp"
@@ -101,8 +98,7 @@ void follow_snapshot(state<System, N>& s, snapshot_chunk const& chunk) noexcept 
 /// one.
 template <class System, std::size_t N>
 bool is_next_chunk(state<System, N> const& s, snapshot_chunk const& chunk) noexcept {
-  return SYNOD_MUTANT(R22, chunk.offset == s.receiving.received,
-                      chunk.offset >= s.receiving.received);
+  return chunk.offset == s.receiving.received;
 }
 
 /// Updates the state for a fully received snapshot. Later entries are kept only if the log contains
@@ -112,7 +108,7 @@ void install_snapshot(state<System, N>& s, log_position at, basic_membership<N> 
                       bool holds) noexcept {
   s.receiving = {};
   s.commit_before_snapshot() = s.commit;
-  if (SYNOD_MUTANT(R23, holds, at.index <= s.log.last_index())) {
+  if (holds) {
     if (s.in_force.at.index <= at.index) s.adopt({at, who});
   } else {
     s.log = recent_runs{at};
@@ -173,5 +169,3 @@ inline void handle_snapshot_reply(auto& node, std::size_t place, auto const& rep
 }
 
 }  // namespace synod::inline SYNOD_ABI::raft
-
-#include "synod/base/detail/restore_macros.inc"

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: BSL-1.0
 // The state of a Raft node: figure 2 of the paper, plus the tracking of asynchronous writes.
+// Its names are public; its path is not.
 #pragma once
 
 #include <array>
@@ -8,18 +9,17 @@
 #include <optional>
 #include <span>
 
-#include "synod/base/abi.hpp"
 #include "synod/base/compiler.hpp"
-#include "synod/base/ids.hpp"
-#include "synod/base/mutant.hpp"
-#include "synod/base/random.hpp"
-#include "synod/base/time.hpp"
+#include "synod/base/detail/abi.hpp"
+#include "synod/base/detail/ids.hpp"
+#include "synod/base/detail/random.hpp"
+#include "synod/base/detail/time.hpp"
+#include "synod/consensus/detail/durability.hpp"
+#include "synod/consensus/detail/durable_index.hpp"
+#include "synod/consensus/detail/progress.hpp"
+#include "synod/consensus/detail/run_list.hpp"
 #include "synod/consensus/detail/ticket_queue.hpp"
-#include "synod/consensus/durability.hpp"
-#include "synod/consensus/durable_index.hpp"
 #include "synod/consensus/log.hpp"
-#include "synod/consensus/progress.hpp"
-#include "synod/consensus/run_list.hpp"
 #include "synod/quorum/commit_index.hpp"
 #include "synod/quorum/membership.hpp"
 #include "synod/quorum/tally.hpp"
@@ -171,7 +171,7 @@ struct state : common_state<N> {
   auto new_votes() const noexcept { return tally{election_quorum<System>(in_force.who)}; }
   verdict count_vote(node_id voter, bool yes) noexcept {
     std::size_t const slot = in_force.who.slot_of(voter);
-    return votes.vote(SYNOD_MUTANT(R03, slot, votes.heard().size()), yes);
+    return votes.vote(slot, yes);
   }
   /// Switches to `next`. A configuration takes effect as soon as it is in the log.
   void adopt(basic_configuration<N> const& next) noexcept {

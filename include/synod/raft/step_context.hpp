@@ -11,17 +11,16 @@
 #include <cstddef>
 #include <optional>
 
-#include "synod/base/abi.hpp"
 #include "synod/base/compiler.hpp"
-#include "synod/base/ids.hpp"
-#include "synod/base/mutant.hpp"
+#include "synod/base/detail/abi.hpp"
+#include "synod/base/detail/ids.hpp"
+#include "synod/base/detail/time.hpp"
 #include "synod/base/result.hpp"
-#include "synod/base/time.hpp"
+#include "synod/consensus/detail/log_protocol.hpp"
+#include "synod/consensus/detail/log_view.hpp"
 #include "synod/consensus/detail/rejection.hpp"
+#include "synod/consensus/detail/sealed.hpp"
 #include "synod/consensus/log.hpp"
-#include "synod/consensus/log_protocol.hpp"
-#include "synod/consensus/log_view.hpp"
-#include "synod/consensus/sealed.hpp"
 #include "synod/raft/detail/host_checks.hpp"
 #include "synod/raft/hard_state.hpp"
 #include "synod/raft/message.hpp"
@@ -77,8 +76,7 @@ struct step_context {
       hard_state_dirty = false;
     }
     host.write(b, id);
-    if (is_new_term && SYNOD_MUTANT(R21, true, false))
-      copy().fail_reads(detail::rejections::lost_leader, state.leader);
+    if (is_new_term) copy().fail_reads(detail::rejections::lost_leader, state.leader);
   }
   SYNOD_NOINLINE void write_hard_state() noexcept {
     batch b;
@@ -148,11 +146,10 @@ struct step_context {
   }
   /// Acknowledges an append or a complete snapshot: the log matches the leader's up to `last`.
   SYNOD_ALWAYS_INLINE void acknowledge(node_id to, log_index last) const noexcept {
-    send(to, SYNOD_MUTANT(Z01, needs_all_writes(), needs_term()), message_type::append_reply,
-         [&](own_message& reply) {
-           reply.yes = true;
-           reply.position.index = last;
-         });
+    send(to, needs_all_writes(), message_type::append_reply, [&](own_message& reply) {
+      reply.yes = true;
+      reply.position.index = last;
+    });
   }
 
   // --- the end of a term ---

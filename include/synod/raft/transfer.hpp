@@ -7,12 +7,11 @@
 #include <cstddef>
 #include <cstdint>
 
-#include "synod/base/abi.hpp"
-#include "synod/base/ids.hpp"
-#include "synod/base/mutant.hpp"
-#include "synod/base/time.hpp"
+#include "synod/base/detail/abi.hpp"
+#include "synod/base/detail/ids.hpp"
+#include "synod/base/detail/time.hpp"
+#include "synod/consensus/detail/progress.hpp"
 #include "synod/consensus/log.hpp"
-#include "synod/consensus/progress.hpp"
 #include "synod/raft/message.hpp"
 #include "synod/raft/role.hpp"
 #include "synod/raft/state.hpp"
@@ -28,8 +27,7 @@ node_id longest_log(raft::common_state<N> const& s, instant now, duration within
   log_index best_match;
   for (std::size_t place = 0; place < s.member_count(); ++place) {
     group_member const& one = s.in_force.who.members[place];
-    bool const is_there =
-        SYNOD_MUTANT(hands_over_to_the_dead, now - s.last_contact[place] <= within, true);
+    bool const is_there = now - s.last_contact[place] <= within;
     bool const may_lead = one.incoming && !one.retiring && one.node != s.options.self &&
                           (may_lag || !s.peers[place].is_lagging);
     if (may_lead && is_there && (best == node_id{} || s.peers[place].match_index > best_match)) {
@@ -84,7 +82,7 @@ bool successor_has_all(state<System, N> const& s) noexcept {
   progress const& peer = s.peers[s.in_force.who.place_of(s.successor)];
   bool const has_all =
       peer.state != replication_state::snapshot && peer.match_index == s.log.last_index();
-  return SYNOD_MUTANT(hands_over_early, has_all, true) && !peer.is_lagging;
+  return has_all && !peer.is_lagging;
 }
 
 /// Replaces a successor that has not replied for more than two heartbeats with a voter that has, if
@@ -110,7 +108,7 @@ inline void continue_transfer(auto& node) noexcept {
   detail::replace_lagging_successor(s, node.now,
                                     max_transfer_heartbeats - s.transfer_heartbeats_left--);
   if (s.successor == node_id{}) return;
-  if (SYNOD_MUTANT(waits_for_silent_successors, s.chose_successor, false)) {
+  if (s.chose_successor) {
     replace_silent_successor(s, node.now);
   }
   if (successor_has_all(s)) {

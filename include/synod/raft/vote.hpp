@@ -6,9 +6,8 @@
 #include <cstddef>
 #include <cstdint>
 
-#include "synod/base/abi.hpp"
-#include "synod/base/ids.hpp"
-#include "synod/base/mutant.hpp"
+#include "synod/base/detail/abi.hpp"
+#include "synod/base/detail/ids.hpp"
 #include "synod/consensus/log.hpp"
 #include "synod/quorum/tally.hpp"
 #include "synod/raft/append.hpp"
@@ -60,7 +59,7 @@ inline void campaign(auto& node, ballot term, bool transfer = false) noexcept {
   if (term.value > max_ballot) return node.stop({errc::exhausted, "raft: no term is left"});
   become_candidate(node, term);
   node.write_hard_state();
-  write_id const own_vote = SYNOD_MUTANT(R02, node.needs_all_writes(), node.needs_nothing());
+  write_id const own_vote = node.needs_all_writes();
   request_votes(node, message_type::vote, term, own_vote, transfer);
 }
 
@@ -84,14 +83,14 @@ inline void start_election(step_context<Config, Host>& node) noexcept {
 constexpr bool up_to_date(log_position candidate, log_position own) noexcept {
   bool const fresh = candidate.ballot > own.ballot ||
                      (candidate.ballot == own.ballot && candidate.index >= own.index);
-  return SYNOD_MUTANT(R01, fresh, candidate.index >= own.index);
+  return fresh;
 }
 
 /// Whether this node may vote for `candidate`. A node votes once per term, but grants repeated
 /// requests from the same candidate. A node that has no configuration yet does not vote.
 template <class System, std::size_t N>
 bool can_vote_for(state<System, N> const& s, node_id candidate, ballot term) noexcept {
-  return term == s.term && SYNOD_MUTANT(R19, s.member_count() != 0, s.is_voter()) &&
+  return term == s.term && s.member_count() != 0 &&
          (s.role == role::follower || s.role == role::pre_candidate) &&
          (!s.vote || *s.vote == candidate);
 }
@@ -107,7 +106,7 @@ inline void answer_vote(auto& node, node_id from, bool granted, Fill&& fill) noe
     s.has_restarted = false;  // or the lease would reject this candidate's repeated request
     reset_election_timer(s, node.now);
   }
-  if (SYNOD_MUTANT(Z03, first || node.hard_state_dirty, false)) node.write_hard_state();
+  if (first || node.hard_state_dirty) node.write_hard_state();
   node.send(from, granted ? node.needs_all_writes() : node.needs_term(), message_type::vote_reply,
             [&](auto& reply) {
               reply.yes = granted;
@@ -119,8 +118,7 @@ inline void answer_vote(auto& node, node_id from, bool granted, Fill&& fill) noe
 /// Handles a vote request. Grants the vote only if the candidate's log is up to date.
 inline void handle_vote(auto& node, node_id from, auto const& request) noexcept {
   bool const is_fit = up_to_date(request.position, node.state.log.last());
-  bool const granted = can_vote_for(node.state, from, request.term) &&
-                       SYNOD_MUTANT(R29, is_fit, is_fit || is_by_transfer(request));
+  bool const granted = can_vote_for(node.state, from, request.term) && is_fit;
   answer_vote(node, from, granted, [](auto&) {});
 }
 
@@ -138,8 +136,7 @@ inline void answer_pre_vote(auto& node, node_id from, auto const& request,
 }
 
 inline void handle_pre_vote(auto& node, node_id from, auto const& request) noexcept {
-  bool const can_vote =
-      SYNOD_MUTANT(pre_votes_without_members, node.state.member_count() != 0, true);
+  bool const can_vote = node.state.member_count() != 0;
   answer_pre_vote(node, from, request,
                   can_vote && up_to_date(request.position, node.state.log.last()));
 }
@@ -162,8 +159,7 @@ bool answers_request(state<System, N> const& s, auto const& reply) noexcept {
     return reply.type == message_type::pre_vote_reply && reply.yes && reply.term == next(s.term);
   }
   bool const of_its_kind = reply.type == message_type::vote_reply;
-  return s.role == role::candidate && SYNOD_MUTANT(R04, of_its_kind, true) &&
-         reply.term == s.term && s.term_is_durable();
+  return s.role == role::candidate && of_its_kind && reply.term == s.term && s.term_is_durable();
 }
 
 inline void lead(auto& node) noexcept {
@@ -171,7 +167,7 @@ inline void lead(auto& node) noexcept {
     return node.stop({errc::exhausted, "raft: no index is left"});
   }
   entry_run const first = become_leader(node.state, node.now);
-  if (SYNOD_MUTANT(R12, true, false)) node.append(first);
+  node.append(first);
   replicate_to_all(node);
 }
 

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: BSL-1.0
 // The compile-time options of a Raft core. Those given at run time are in options.hpp.
+// Its names are public; its path is not.
 #pragma once
 
 #include <concepts>
@@ -8,11 +9,11 @@
 #include <optional>
 #include <type_traits>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
+#include "synod/consensus/detail/policies.hpp"
 #include "synod/consensus/log.hpp"
-#include "synod/consensus/policies.hpp"
+#include "synod/quorum/detail/quorum_rule.hpp"
 #include "synod/quorum/majority.hpp"
-#include "synod/quorum/quorum_rule.hpp"
 #include "synod/raft/message.hpp"
 #include "synod/raft/quorums.hpp"
 

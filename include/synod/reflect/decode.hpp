@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: BSL-1.0
 // The codec, inward: bytes from anywhere to values, or an error and its offset.
+// Its names are public; its path is not.
 #pragma once
 
 #include <utility>

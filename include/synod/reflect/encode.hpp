@@ -21,13 +21,14 @@
 //
 // Every value has exactly one encoding. There is no tag and no name in it: both sides know the
 // type; frames (reflect/frame.hpp) carry the version of what is inside.
+// Its names are public; its path is not.
 #pragma once
 
 #include <cstdlib>
 
 #include "synod/base/compiler.hpp"
 #include "synod/base/result.hpp"
-#include "synod/reflect/shape.hpp"
+#include "synod/reflect/detail/shape.hpp"
 
 namespace synod::inline SYNOD_ABI {
 
@@ -124,6 +125,7 @@ class byte_writer {
     }
   }
   // Without a length.
+  constexpr void copy(std::span<std::byte const> all) noexcept { copy(all.data(), all.size()); }
   template <class Byte>
   constexpr void copy(Byte const* from, std::size_t n) noexcept {
     if (!SYNOD_STD(is_constant_evaluated)()) {

@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: BSL-1.0
 // Equality from the description.
+// Its names are public; its path is not.
 #pragma once
 
-#include "synod/reflect/shape.hpp"
+#include "synod/reflect/detail/shape.hpp"
 
 namespace synod::inline SYNOD_ABI {
 

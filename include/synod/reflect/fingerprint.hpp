@@ -2,8 +2,10 @@
 // A 64-bit fingerprint from the description.
 #pragma once
 
-#include "synod/base/random.hpp"
-#include "synod/reflect/shape.hpp"
+#include "synod/base/detail/suspend_macros.inc"
+
+#include "synod/base/detail/random.hpp"
+#include "synod/reflect/detail/shape.hpp"
 
 namespace synod::inline SYNOD_ABI {
 
@@ -95,3 +97,5 @@ constexpr std::uint64_t fingerprint(T const& value) noexcept {
 }
 
 }  // namespace synod::inline SYNOD_ABI
+
+#include "synod/base/detail/restore_macros.inc"

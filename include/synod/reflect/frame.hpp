@@ -2,6 +2,8 @@
 // Values in frames (frame_bytes.hpp).
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include "synod/reflect/decode.hpp"
 #include "synod/reflect/frame_bytes.hpp"
 
@@ -44,3 +46,5 @@ result<T> decode_frame(std::uint32_t, Bytes&&, std::uint64_t) {
 }
 
 }  // namespace synod::inline SYNOD_ABI
+
+#include "synod/base/detail/restore_macros.inc"

@@ -10,12 +10,14 @@
 // | 24     | n     | payload                                                             |
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <cstddef>
 #include <cstdint>
 #include <span>
 
-#include "synod/base/abi.hpp"
 #include "synod/base/compiler.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/base/result.hpp"
 #include "synod/hash/detail/private_xxhash.hpp"
 #include "synod/reflect/detail/temporary_bytes.hpp"
@@ -135,3 +137,5 @@ result<frame> read_frame(std::uint32_t, Bytes&&, std::uint64_t) {
 }
 
 }  // namespace synod::inline SYNOD_ABI
+
+#include "synod/base/detail/restore_macros.inc"

@@ -7,9 +7,8 @@
 // That description is all that the codec, equality, fingerprint, printing and relabelling of this
 // folder ask for. Hana is met here and nowhere else: what the others see is a plain list of
 // stateless getters.
+// Its names are public; its path is not.
 #pragma once
-
-#include "synod/base/detail/suspend_macros.inc"
 
 // Without Boost nothing is described, and plain structs still work.
 #if __has_include(<boost/hana/accessors.hpp>)
@@ -22,9 +21,9 @@
 #include <type_traits>
 #include <utility>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/reflect/detail/member_layout.hpp"
-#include "synod/reflect/plain_struct.hpp"
+#include "synod/reflect/detail/plain_struct.hpp"
 
 namespace synod::inline SYNOD_ABI {
 
@@ -195,5 +194,3 @@ constexpr void for_each_member(T&& value, F&& f) {
 }
 
 }  // namespace synod::inline SYNOD_ABI
-
-#include "synod/base/detail/restore_macros.inc"

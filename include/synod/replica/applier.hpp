@@ -3,8 +3,6 @@
 // the machine from snapshots.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
@@ -14,24 +12,23 @@
 #include <utility>
 #include <vector>
 
-#include "synod/base/abi.hpp"
 #include "synod/base/compiler.hpp"
-#include "synod/base/contract.hpp"
-#include "synod/base/ids.hpp"
-#include "synod/base/mutant.hpp"
+#include "synod/base/detail/abi.hpp"
+#include "synod/base/detail/contract.hpp"
+#include "synod/base/detail/ids.hpp"
 #include "synod/base/result.hpp"
+#include "synod/consensus/detail/log_protocol.hpp"
 #include "synod/consensus/log.hpp"
-#include "synod/consensus/log_protocol.hpp"
 #include "synod/consensus/payload.hpp"
-#include "synod/machine/state_machine.hpp"
-#include "synod/replica/answer.hpp"
+#include "synod/machine/detail/state_machine.hpp"
+#include "synod/replica/detail/answer.hpp"
 #include "synod/replica/detail/apply_costs.hpp"
 #include "synod/replica/detail/history_entries.hpp"
-#include "synod/replica/options.hpp"
-#include "synod/replica/parts.hpp"
-#include "synod/replica/snapshots.hpp"
-#include "synod/replica/turn_budget.hpp"
-#include "synod/replica/waiting_list.hpp"
+#include "synod/replica/detail/options.hpp"
+#include "synod/replica/detail/parts.hpp"
+#include "synod/replica/detail/snapshots.hpp"
+#include "synod/replica/detail/turn_budget.hpp"
+#include "synod/replica/detail/waiting_list.hpp"
 #include "synod/store/log_store.hpp"
 
 namespace synod::inline SYNOD_ABI {
@@ -74,9 +71,8 @@ class applier {
   bool awaits_first_snapshot([[maybe_unused]] Store const& store) const noexcept {
     if constexpr (detail::keeps_history<Machine> && takes_snapshots) {
       auto const& history = Machine::history_access::of(machine_);
-      return SYNOD_MUTANT(recovery_serves_unsaved_state, history.era_floor != 0, false) &&
-             history.initial_hash == 0 && logs_history_ && store.base().index == log_index{} &&
-             is_saveable();
+      return history.era_floor != 0 && history.initial_hash == 0 && logs_history_ &&
+             store.base().index == log_index{} && is_saveable();
     }
     return false;
   }
@@ -163,8 +159,7 @@ class applier {
     if (in_place_bytes_ == ~std::uint64_t{0}) return true;
     bool const is_freezable = detail::features_of(machine_).is_freezable;
     return snapshots_.bytes() + (is_freezable ? snapshots_.since() : 0) <= in_place_bytes_ &&
-           SYNOD_MUTANT(growth_is_saved_in_place,
-                        detail::saves_within(machine_, in_place_bytes_, true), true);
+           detail::saves_within(machine_, in_place_bytes_, true);
   }
   /// Begins a snapshot; `add_to_snapshot` supplies its bytes. Returns false if nothing was applied
   /// since the last snapshot, or if another is still being written or waiting to be installed.
@@ -186,7 +181,6 @@ class applier {
     if (!snapshots_.awaits_bytes()) return false;
     std::uint64_t const offset = snapshots_.add_bytes(bytes.size(), total);
     snapshot_info whole = snapshots_.info();
-    if (SYNOD_MUTANT(snapshot_is_of_its_end, false, true)) whole = info_of(applied_, store);
     whole.bytes = total;
     store.keep_snapshot(whole, bytes, offset);
     if (!snapshots_.awaits_bytes()) {
@@ -254,10 +248,7 @@ class applier {
       observer.restored(applied_, std::as_const(machine_));
     }
     waiting_.skipped(
-        info.at,
-        [&](requester const& who) {
-          if (SYNOD_MUTANT(snapshot_ends_in_silence, true, false)) tell(who, answer{});
-        },
+        info.at, [&](requester const& who) { tell(who, answer{}); },
         [&](requester const& who, std::uint32_t offset, bool) { tell(who, superseded(offset)); });
     return saved;
   }
@@ -320,7 +311,7 @@ class applier {
 
   static bool must_yield(auto& observer) noexcept {
     turn_budget const* const budget = detail::budget_of(observer);
-    return budget != nullptr && SYNOD_MUTANT(commands_never_yield, budget->is_spent(), false);
+    return budget != nullptr && budget->is_spent();
   }
 
   struct cursor {
@@ -485,5 +476,3 @@ class applier {
 };
 
 }  // namespace synod::inline SYNOD_ABI
-
-#include "synod/base/detail/restore_macros.inc"

@@ -20,8 +20,6 @@
 // batcher also waits for those whose held query was answered, until one of them fails to send.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
@@ -29,15 +27,14 @@
 #include <span>
 #include <utility>
 
-#include "synod/base/abi.hpp"
-#include "synod/base/array_queue.hpp"
 #include "synod/base/compiler.hpp"
-#include "synod/base/ids.hpp"
-#include "synod/base/mutant.hpp"
-#include "synod/base/time.hpp"
+#include "synod/base/detail/abi.hpp"
+#include "synod/base/detail/array_queue.hpp"
+#include "synod/base/detail/ids.hpp"
+#include "synod/base/detail/time.hpp"
 #include "synod/consensus/payload.hpp"
-#include "synod/replica/answer.hpp"
-#include "synod/replica/options.hpp"
+#include "synod/replica/detail/answer.hpp"
+#include "synod/replica/detail/options.hpp"
 
 namespace synod::inline SYNOD_ABI {
 
@@ -80,9 +77,7 @@ class batcher {
   /// Whether a proposal may go to the core at once: batching is off, or no batch is in flight or
   /// being collected.
   bool may_bypass(instant now) const noexcept {
-    return !batching_ ||
-           (!under_way_ && SYNOD_MUTANT(batch_is_overtaken, proposals_.empty(), true) &&
-            now >= waits_until());
+    return !batching_ || (!under_way_ && proposals_.empty() && now >= waits_until());
   }
   /// Queues a proposal. Returns false, with no effect, if it would exceed `max_waiting_bytes`.
   SYNOD_ALWAYS_INLINE bool add(requester const& who, payload entries) {
@@ -105,14 +100,11 @@ class batcher {
 
   /// Whether the queued proposals should be proposed now.
   bool ready(instant now) const noexcept {
-    return !under_way_ && !proposals_.empty() &&
-           (proposals_.size() >= expected_ ||
-            SYNOD_MUTANT(batch_waits_for_all, now >= until_, false));
+    return !under_way_ && !proposals_.empty() && (proposals_.size() >= expected_ || now >= until_);
   }
   /// Returns the deadline for the next batch; nullopt if nothing is queued or a batch is in flight.
   std::optional<instant> due() const noexcept {
-    if (SYNOD_MUTANT(batch_has_no_deadline, under_way_ || proposals_.empty(), true))
-      return std::nullopt;
+    if (under_way_ || proposals_.empty()) return std::nullopt;
     return until_;
   }
 
@@ -237,5 +229,3 @@ class batcher {
 };
 
 }  // namespace synod::inline SYNOD_ABI
-
-#include "synod/base/detail/restore_macros.inc"

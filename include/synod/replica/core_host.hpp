@@ -2,6 +2,8 @@
 // Drives a consensus core: performs the writes and sends the messages that each step requests.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <concepts>
 #include <cstdint>
 #include <new>
@@ -10,18 +12,18 @@
 #include <type_traits>
 #include <utility>
 
-#include "synod/base/abi.hpp"
-#include "synod/base/array_queue.hpp"
 #include "synod/base/compiler.hpp"
-#include "synod/base/contract.hpp"
-#include "synod/base/ids.hpp"
+#include "synod/base/detail/abi.hpp"
+#include "synod/base/detail/array_queue.hpp"
+#include "synod/base/detail/contract.hpp"
+#include "synod/base/detail/ids.hpp"
+#include "synod/base/detail/time.hpp"
 #include "synod/base/result.hpp"
-#include "synod/base/time.hpp"
-#include "synod/consensus/log_protocol.hpp"
+#include "synod/consensus/detail/log_protocol.hpp"
+#include "synod/consensus/detail/protocol.hpp"
 #include "synod/consensus/payload.hpp"
-#include "synod/consensus/protocol.hpp"
 #include "synod/replica/detail/sink_hooks.hpp"
-#include "synod/replica/transport.hpp"
+#include "synod/replica/detail/transport.hpp"
 #include "synod/store/log_store.hpp"
 
 namespace synod::inline SYNOD_ABI {
@@ -313,3 +315,5 @@ class core_host {
 };
 
 }  // namespace synod::inline SYNOD_ABI
+
+#include "synod/base/detail/restore_macros.inc"

@@ -2,8 +2,6 @@
 // Tracks requests that were forwarded to a leader and await its answer.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
@@ -11,16 +9,15 @@
 #include <span>
 #include <vector>
 
-#include "synod/base/abi.hpp"
-#include "synod/base/array_queue.hpp"
-#include "synod/base/byte_budget.hpp"
-#include "synod/base/ids.hpp"
-#include "synod/base/mutant.hpp"
-#include "synod/base/time.hpp"
-#include "synod/consensus/log_protocol.hpp"
-#include "synod/replica/answer.hpp"
-#include "synod/replica/forwarded_request.hpp"
-#include "synod/replica/options.hpp"
+#include "synod/base/detail/abi.hpp"
+#include "synod/base/detail/array_queue.hpp"
+#include "synod/base/detail/byte_budget.hpp"
+#include "synod/base/detail/ids.hpp"
+#include "synod/base/detail/time.hpp"
+#include "synod/consensus/detail/log_protocol.hpp"
+#include "synod/replica/detail/answer.hpp"
+#include "synod/replica/detail/forwarded_request.hpp"
+#include "synod/replica/detail/options.hpp"
 
 namespace synod::inline SYNOD_ABI {
 
@@ -32,9 +29,7 @@ class forwarding {
  public:
   /// Request numbers include the node's `life` (start count), so a restart does not reuse them.
   forwarding(life of, replica_options const& o) noexcept
-      : timeout_(o.answer_timeout),
-        budget_(o.max_waiting_bytes),
-        front_(SYNOD_MUTANT(forwarding_reuses_numbers, of.value << 40, 0)) {}
+      : timeout_(o.answer_timeout), budget_(o.max_waiting_bytes), front_(of.value << 40) {}
 
   /// Whether another `bytes` bytes may be forwarded.
   bool has_room(std::size_t bytes) const noexcept { return budget_.has_room(bytes); }
@@ -63,8 +58,7 @@ class forwarding {
                 Each&& each) {
     if (reply.number < front_ || reply.number - front_ >= requests_.size()) return;
     outstanding_request& request = requests_[static_cast<std::size_t>(reply.number - front_)];
-    if (SYNOD_MUTANT(forwarding_hears_late_answers, request.done, false) || request.to != from)
-      return;
+    if (request.done || request.to != from) return;
     if (reply.outcome > last_value(outcome{}) || reply.reason > refusal::overloaded) return;
     if (request.is_question) {
       answer_question(request, reply, response, each);
@@ -113,8 +107,7 @@ class forwarding {
   void follows(node_id leader, instant now) noexcept {
     if (leader_ == leader) return;
     leader_ = leader;
-    instant const soon =
-        now + duration{SYNOD_MUTANT(waits_for_old_leaders, timeout_.ns / 50, timeout_.ns)};
+    instant const soon = now + duration{timeout_.ns / 50};
     for (std::size_t i = 0; i < requests_.size() && requests_[i].to != leader; ++i) {
       if (soon < requests_[i].until) requests_[i].until = soon;
     }
@@ -199,7 +192,7 @@ class forwarding {
     finish(request);
     answer what;
     what.offset = request.answered;
-    if (SYNOD_MUTANT(forwarding_lost_is_refused, request.is_question, true)) {
+    if (request.is_question) {
       what.what = outcome::refused;
       what.reason = refusal::not_leader;
     }
@@ -212,7 +205,7 @@ class forwarding {
   }
   void finish(outstanding_request& request) noexcept {
     request.done = true;
-    budget_.give_back(SYNOD_MUTANT(forwarding_leaks_room, request.bytes, 0));
+    budget_.give_back(request.bytes);
   }
   void drop_done() noexcept {
     while (!requests_.empty() && requests_.front().done) {
@@ -230,5 +223,3 @@ class forwarding {
 };
 
 }  // namespace synod::inline SYNOD_ABI
-
-#include "synod/base/detail/restore_macros.inc"

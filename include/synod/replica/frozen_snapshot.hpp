@@ -2,15 +2,17 @@
 // Streams a snapshot from a frozen view of a machine, without buffering all of it in memory.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <array>
 #include <cstddef>
 #include <cstdint>
 #include <span>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/hash/detail/private_xxhash.hpp"
 #include "synod/reflect/frame_bytes.hpp"
-#include "synod/replica/snapshots.hpp"
+#include "synod/replica/detail/snapshots.hpp"
 
 namespace synod::inline SYNOD_ABI {
 
@@ -56,3 +58,5 @@ void stream_snapshot(View& view, Sink&& sink) {
 }
 
 }  // namespace synod::inline SYNOD_ABI
+
+#include "synod/base/detail/restore_macros.inc"

@@ -8,11 +8,10 @@
 #include <cstddef>
 #include <cstdint>
 
-#include "synod/base/abi.hpp"
-#include "synod/base/mutant.hpp"
-#include "synod/base/time.hpp"
-#include "synod/consensus/progress.hpp"
-#include "synod/replica/snapshots.hpp"
+#include "synod/base/detail/abi.hpp"
+#include "synod/base/detail/time.hpp"
+#include "synod/consensus/detail/progress.hpp"
+#include "synod/replica/detail/snapshots.hpp"
 
 namespace synod::inline SYNOD_ABI {
 
@@ -32,7 +31,7 @@ class log_retention {
   template <class Replica>
   void turn([[maybe_unused]] Replica& node, [[maybe_unused]] instant now) const noexcept {
     if constexpr (Replica::takes_snapshots && requires { node.core().followers(); }) {
-      bool const holds = SYNOD_MUTANT(leader_retains_no_log, node.core().leadership().leads, false);
+      bool const holds = node.core().leadership().leads;
       node.hold_log(holds ? needs_of_followers(node, now) : log_hold{});
     }
   }

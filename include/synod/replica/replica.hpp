@@ -3,11 +3,10 @@
 //
 // This class drives the core and the machine, and routes requests and answers. Its parts in detail/
 // are write_path, read_path, time_proposer, leader_lease and follower_reads; see
-// docs/request-path.md. The embedding program can use stall_watch, frozen_snapshot and
+// docs/internals.md. The embedding program can use stall_watch, frozen_snapshot and
 // log_retention. record_host runs cores without a log.
+// Its names are public; its path is not.
 #pragma once
-
-#include "synod/base/detail/suspend_macros.inc"
 
 #include <algorithm>
 #include <concepts>
@@ -17,34 +16,33 @@
 #include <span>
 #include <utility>
 
-#include "synod/base/abi.hpp"
 #include "synod/base/compiler.hpp"
-#include "synod/base/ids.hpp"
-#include "synod/base/mutant.hpp"
+#include "synod/base/detail/abi.hpp"
+#include "synod/base/detail/ids.hpp"
+#include "synod/base/detail/time.hpp"
 #include "synod/base/result.hpp"
-#include "synod/base/time.hpp"
-#include "synod/consensus/log_protocol.hpp"
+#include "synod/consensus/detail/log_protocol.hpp"
 #include "synod/consensus/payload.hpp"
-#include "synod/machine/state_machine.hpp"
-#include "synod/replica/answer.hpp"
+#include "synod/machine/detail/state_machine.hpp"
 #include "synod/replica/applier.hpp"
 #include "synod/replica/batcher.hpp"
 #include "synod/replica/core_host.hpp"
-#include "synod/replica/counters.hpp"
+#include "synod/replica/detail/answer.hpp"
+#include "synod/replica/detail/counters.hpp"
 #include "synod/replica/detail/follower_reads.hpp"
+#include "synod/replica/detail/forwarded_request.hpp"
 #include "synod/replica/detail/handler_hooks.hpp"
 #include "synod/replica/detail/history_entries.hpp"
 #include "synod/replica/detail/leader_lease.hpp"
+#include "synod/replica/detail/options.hpp"
+#include "synod/replica/detail/parts.hpp"
+#include "synod/replica/detail/pending_queries.hpp"
 #include "synod/replica/detail/read_path.hpp"
+#include "synod/replica/detail/replicated_time.hpp"
 #include "synod/replica/detail/time_proposer.hpp"
+#include "synod/replica/detail/turn_budget.hpp"
 #include "synod/replica/detail/write_path.hpp"
-#include "synod/replica/forwarded_request.hpp"
 #include "synod/replica/forwarding.hpp"
-#include "synod/replica/options.hpp"
-#include "synod/replica/parts.hpp"
-#include "synod/replica/pending_queries.hpp"
-#include "synod/replica/replicated_time.hpp"
-#include "synod/replica/turn_budget.hpp"
 
 namespace synod::inline SYNOD_ABI {
 
@@ -64,7 +62,7 @@ namespace synod::inline SYNOD_ABI {
 /// step), `applied(index, command, machine)` and `restored(index, machine)`; see `applier`. If it
 /// defines `may_campaign(core)`, the node starts no election while that returns false. If it
 /// defines `budget()`, which returns a `turn_budget*`, commands and queries yield to the event
-/// loop, and requests with a `flow_id` are queued fairly (docs/overload.md).
+/// loop, and requests with a `flow_id` are queued fairly (docs/capacity.md).
 template <log_protocol Core, class Transport, class Machine, class Handler>
 class replica {
   static_assert(
@@ -172,7 +170,7 @@ class replica {
     requires answers_questions
   {
     if (!is_running() || applied() < log().base().index || has_unrecorded_state() || is_held() ||
-        SYNOD_MUTANT(stale_reads_ignore_the_index, context_index(applied()) < min_index, false))
+        context_index(applied()) < min_index)
       return query_until_cancelled(id, question, now, flow);
     detail::no_reentry const in(busy_);
     auto const who = requester::client(id).with(flow).with(detail::query_mode::until_cancelled);
@@ -216,6 +214,7 @@ class replica {
     if constexpr (forwards) forwarding_.heard(from);
     host_.step(received<message>{from, m, beside.entries, beside.bytes.size()}, beside, now,
                sink{*this, no_proposal, now});
+    if constexpr (moves_time) time_.on_message(*this, from, m, !beside.bytes.empty(), now);
     settle(now);
   }
 
@@ -269,6 +268,7 @@ class replica {
     if constexpr (collects) writes_.forget(gone);
     if constexpr (answers_questions) reads_.queries().forget(gone);
     forwarding_.lost(gone, to_client());
+    if constexpr (moves_time) time_.on_disconnected(gone);
     if constexpr (hears_of_connections<Core>) step(connection_lost{gone}, {}, now);
     settle(now);
   }
@@ -424,6 +424,7 @@ class replica {
     for (membership_change const one : changes) asked.changes.push_back(one);
     std::optional<refusal> refused;
     host_.step(asked, {}, now, change_sink{*this, refused});
+    if constexpr (moves_time) time_.on_member_change();
     settle(now);
     return refused;
   }
@@ -436,9 +437,34 @@ class replica {
     writes_.release_burst(*this, now);
     if (!is_running()) return;
     if constexpr (has_leases) lease_.revoke(*this, now);
+    if constexpr (moves_time) time_.propose_if_behind(*this, replicated_clock::granularity, now);
     step(synod::transfer_leadership{to}, {}, now);
     settle(now);
   }
+
+  /// @cond
+  /// A leader logs the replicated time, if that has advanced by `least` since it last did.
+  void synod_log_time(duration least, instant now) noexcept
+    requires moves_time
+  {
+    if (!leads_ || !is_running() || time_.estimate(now) - machine().now() < least) return;
+    detail::no_reentry const in(busy_);
+    time_.propose_if_behind(*this, least, now);
+    settle(now);
+  }
+  /// Whether the machine reads the calendar, and a command that is proposed now would get no date.
+  bool synod_lacks_date() const noexcept
+    requires moves_time
+  {
+    return time_.lacks_date(*this);
+  }
+  /// For a follower that gets no heartbeats, but knows that its leader still runs.
+  void synod_leader_is_alive(instant now) noexcept
+    requires moves_time
+  {
+    time_.on_leader_alive(*this, now);
+  }
+  /// @endcond
 
   /// Shuts down cleanly: outstanding requests end as `unknown` if they may be in a log, and are
   /// refused otherwise. A replica destroyed without this call answers no requests, like a killed
@@ -453,8 +479,7 @@ class replica {
     if (!is_running()) return std::nullopt;
     if (has_backlog()) return instant{};
     instant due = never;
-    if constexpr (moves_time)
-      due = SYNOD_MUTANT(time_has_no_deadline, time_.next_deadline(*this), never);
+    if constexpr (moves_time) due = time_.next_deadline(*this);
     auto const or_at = [&](std::optional<instant> const& other) {
       if (other && *other < due) due = *other;
     };
@@ -651,7 +676,7 @@ class replica {
     if (!is_running()) [[unlikely]]
       return;
     if (applied() < applicable()) {
-      apply(SYNOD_MUTANT(every_step_applies_the_backlog, backlog_, 0));
+      apply(backlog_);
     }
   }
   /// A database must not get ahead of this node's log.
@@ -661,8 +686,7 @@ class replica {
     if constexpr (may_have_database) {
       if (auto* const database = handler_->synod_database()) {
         if constexpr (requires { core().observe().on_disk.last().value; }) {
-          if (SYNOD_MUTANT(database_overtakes_the_log, true, false))
-            end = std::min(end, core().observe().on_disk.last());
+          end = std::min(end, core().observe().on_disk.last());
         }
         return database->executed(end);
       }
@@ -720,7 +744,7 @@ class replica {
           if (auto leader = core().leadership().leader) forwarding_.follows(*leader, now);
         }
         if constexpr (moves_time) {
-          if (leads_) time_.observe(machine().now(), now);
+          if (leads_) time_.observe(*this, now);
         }
         more |= writes_.refill(*this, now);
         if constexpr (has_leases)
@@ -817,7 +841,7 @@ class replica {
         request.offset = who.flow.value;
         if (who.flow.is_paced()) forwarding_.extend_newest(detail::time_to_transfer(bytes.size()));
         if (!send_forwarded(host_.net(), *leader, request, bytes)) {
-          SYNOD_MUTANT(forwarding_keeps_the_unsent, forwarding_.take_back(), void());
+          forwarding_.take_back();
           return refuse(who, lack_of_room(who), leader);
         }
         ++counters_.forwarded;
@@ -930,13 +954,11 @@ class replica {
   // --- shutdown ---
 
   SYNOD_NOINLINE void end_all() noexcept {
-    applier_.waiting().abandon([&](requester const& who) {
-      tell(who, SYNOD_MUTANT(stop_refuses_the_written, answer{}, refused(refusal::stopped)));
-    });
+    applier_.waiting().abandon([&](requester const& who) { tell(who, answer{}); });
     if constexpr (collects) writes_.refuse_all(*this);
     if constexpr (answers_questions) {
       auto const stop = [&](requester const& who) { refuse(who, refusal::stopped); };
-      SYNOD_MUTANT(stop_forgets_questions, reads_.queries().abandon(stop), void());
+      reads_.queries().abandon(stop);
     }
     if constexpr (forwards) forwarding_.abandon(to_client());
     host_.drop_messages();
@@ -959,5 +981,3 @@ class replica {
 };
 
 }  // namespace synod::inline SYNOD_ABI
-
-#include "synod/base/detail/restore_macros.inc"

@@ -2,10 +2,12 @@
 // Lets the embedding program read its sockets before firing timers after an event loop stall.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <optional>
 
-#include "synod/base/abi.hpp"
-#include "synod/base/time.hpp"
+#include "synod/base/detail/abi.hpp"
+#include "synod/base/detail/time.hpp"
 
 namespace synod::inline SYNOD_ABI {
 
@@ -46,3 +48,5 @@ class stall_watch {
 };
 
 }  // namespace synod::inline SYNOD_ABI
+
+#include "synod/base/detail/restore_macros.inc"

@@ -1,16 +1,16 @@
 // SPDX-License-Identifier: BSL-1.0
 // Client-side throttling: who is refused by the server soon refuses by himself.
+// Its names are public; its path is not.
 #pragma once
 
 #include <cstdint>
 #include <source_location>
 
-#include "synod/base/any_duration.hpp"
-#include "synod/base/call_permit.hpp"
-#include "synod/base/mutant.hpp"
-#include "synod/base/random.hpp"
+#include "synod/base/detail/any_duration.hpp"
+#include "synod/base/detail/call_permit.hpp"
+#include "synod/base/detail/random.hpp"
+#include "synod/base/detail/time.hpp"
 #include "synod/base/result.hpp"
-#include "synod/base/time.hpp"
 #include "synod/resilience/detail/calls_under_way.hpp"
 #include "synod/resilience/detail/windowed_sum.hpp"
 
@@ -50,7 +50,7 @@ class adaptive_throttle {
       std::source_location by = std::source_location::current()) & noexcept {
     double const p = rejection_probability(now);
     bool const refused = p > 0 && random.fraction() < p;
-    if (SYNOD_MUTANT(refused_are_no_requests, true, !refused)) requests_.add(1, now);
+    requests_.add(1, now);
     if (refused) return {};
     calls_.add(by);
     return {*this, {}};

@@ -1,12 +1,13 @@
 // SPDX-License-Identifier: BSL-1.0
 // A bulkhead: so many calls at a time, so that one slow service does not take all of a program.
+// Its names are public; its path is not.
 #pragma once
 
 #include <cstdint>
 #include <source_location>
 
-#include "synod/base/call_permit.hpp"
-#include "synod/base/time.hpp"
+#include "synod/base/detail/call_permit.hpp"
+#include "synod/base/detail/time.hpp"
 #include "synod/resilience/detail/calls_under_way.hpp"
 
 namespace synod::inline SYNOD_ABI {

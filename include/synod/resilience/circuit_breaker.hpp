@@ -1,16 +1,16 @@
 // SPDX-License-Identifier: BSL-1.0
 // A circuit breaker: leaves a sick server alone, and tries it again with a few calls.
+// Its names are public; its path is not.
 #pragma once
 
 #include <cstddef>
 #include <cstdint>
 #include <source_location>
 
-#include "synod/base/any_duration.hpp"
-#include "synod/base/call_permit.hpp"
-#include "synod/base/mutant.hpp"
+#include "synod/base/detail/any_duration.hpp"
+#include "synod/base/detail/call_permit.hpp"
+#include "synod/base/detail/time.hpp"
 #include "synod/base/result.hpp"
-#include "synod/base/time.hpp"
 #include "synod/resilience/detail/call_window.hpp"
 #include "synod/resilience/detail/calls_under_way.hpp"
 
@@ -90,13 +90,11 @@ class basic_circuit_breaker {
   constexpr call_permit<basic_circuit_breaker> admit(
       instant now, std::source_location by = std::source_location::current()) & noexcept {
     if (now < since_) since_ = now;
-    bool const was_open = state_ == breaker_state::open;
-    if (was_open) {
+    if (state_ == breaker_state::open) {
       if (now - since_ < options_.open_for) return {};
       become(breaker_state::half_open, now);
     }
-    bool const is_probe =
-        state_ == breaker_state::half_open && SYNOD_MUTANT(transition_is_no_probe, true, !was_open);
+    bool const is_probe = state_ == breaker_state::half_open;
     if (is_probe && !admit_probe(now)) return {};
     calls_.add(by);
     return {*this, {generation_, now}};
@@ -120,8 +118,8 @@ class basic_circuit_breaker {
       : options_(options) {}
 
   constexpr bool admit_probe(instant now) noexcept {
-    if (SYNOD_MUTANT(half_open_floods, admitted_ == options_.probes, false)) {
-      if (SYNOD_MUTANT(probes_get_stuck, now - since_ < options_.probe_timeout, true)) return false;
+    if (admitted_ == options_.probes) {
+      if (now - since_ < options_.probe_timeout) return false;
       ++generation_;  // whatever the silent ones may say later
       admitted_ = window_.calls();
     }
@@ -132,7 +130,7 @@ class basic_circuit_breaker {
 
   constexpr void finish(ticket const& call, call_outcome how, instant now) noexcept {
     calls_.remove();
-    if (SYNOD_MUTANT(old_calls_are_judged, call.generation != generation_, false)) return;
+    if (call.generation != generation_) return;
     if (how == call_outcome::cancelled) {
       if (state_ == breaker_state::half_open) --admitted_;
       return;
@@ -163,8 +161,7 @@ class basic_circuit_breaker {
            reaches(window_.slow_calls(), options_.slow_percent);
   }
   constexpr bool probes_failed() const noexcept {
-    return SYNOD_MUTANT(minimum_rules_half_open, true, window_.calls() >= minimum_calls()) &&
-           (exceeds_a_rate() || (options_.failure_percent == 0 && window_.failures() > 0));
+    return (exceeds_a_rate() || (options_.failure_percent == 0 && window_.failures() > 0));
   }
 
   constexpr void become(breaker_state next, instant now) noexcept {

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: BSL-1.0
 // A failure detector by deadline: who has been silent too long is suspected.
+// Its names are public; its path is not.
 #pragma once
 
-#include "synod/base/any_duration.hpp"
-#include "synod/base/mutant.hpp"
-#include "synod/base/time.hpp"
+#include "synod/base/detail/any_duration.hpp"
+#include "synod/base/detail/time.hpp"
 
 namespace synod::inline SYNOD_ABI {
 
@@ -26,8 +26,7 @@ class deadline_detector {
 
   constexpr bool suspects(instant now) noexcept {
     if (now < last_) last_ = now;
-    instant const due =
-        last_ + SYNOD_MUTANT(deadline_lacks_the_interval, interval_, duration{}) + pause_;
+    instant const due = last_ + interval_ + pause_;
     return heard_ && now > due;
   }
 

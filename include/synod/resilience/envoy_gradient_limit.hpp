@@ -1,17 +1,17 @@
 // SPDX-License-Identifier: BSL-1.0
 // An adaptive concurrency limit: the gradient controller of Envoy.
+// Its names are public; its path is not.
 #pragma once
 
 #include <cstdint>
 #include <source_location>
 
-#include "synod/base/any_duration.hpp"
-#include "synod/base/call_permit.hpp"
 #include "synod/base/compiler.hpp"
-#include "synod/base/mutant.hpp"
-#include "synod/base/random.hpp"
+#include "synod/base/detail/any_duration.hpp"
+#include "synod/base/detail/call_permit.hpp"
+#include "synod/base/detail/random.hpp"
+#include "synod/base/detail/time.hpp"
 #include "synod/base/result.hpp"
-#include "synod/base/time.hpp"
 #include "synod/resilience/detail/calls_under_way.hpp"
 #include "synod/resilience/latency_histogram.hpp"
 

@@ -1,14 +1,14 @@
 // SPDX-License-Identifier: BSL-1.0
 // Exponential backoff: how long to pause before trying again.
+// Its names are public; its path is not.
 #pragma once
 
 #include <cstdint>
 
-#include "synod/base/any_duration.hpp"
-#include "synod/base/mutant.hpp"
-#include "synod/base/random.hpp"
+#include "synod/base/detail/any_duration.hpp"
+#include "synod/base/detail/random.hpp"
+#include "synod/base/detail/time.hpp"
 #include "synod/base/result.hpp"
-#include "synod/base/time.hpp"
 
 namespace synod::inline SYNOD_ABI {
 
@@ -55,8 +55,7 @@ class exponential_backoff {
     std::uint64_t const t = ceiling().ns;
     double const grown = ceiling_ * options_.multiplier;
     double const cap = static_cast<double>(options_.cap.ns);
-    ceiling_ = SYNOD_MUTANT(backoff_overflows, grown < cap ? grown : cap,
-                            static_cast<double>(static_cast<std::uint64_t>(ceiling_) << 1));
+    ceiling_ = grown < cap ? grown : cap;
     switch (options_.jitter) {
       case backoff_jitter::none: return {t};
       case backoff_jitter::full: return {random.below(t + 1)};
@@ -81,9 +80,7 @@ class exponential_backoff {
   }
 
   /// After a success: the next pause is a first one.
-  constexpr void reset() noexcept {
-    *this = SYNOD_MUTANT(backoff_never_resets, exponential_backoff{options_}, *this);
-  }
+  constexpr void reset() noexcept { *this = exponential_backoff{options_}; }
 
  private:
   constexpr explicit exponential_backoff(backoff_options const& options) noexcept

@@ -1,15 +1,15 @@
 // SPDX-License-Identifier: BSL-1.0
 // An adaptive concurrency limit: Gradient2 of Netflix.
+// Its names are public; its path is not.
 #pragma once
 
 #include <cstdint>
 #include <source_location>
 
-#include "synod/base/any_duration.hpp"
-#include "synod/base/call_permit.hpp"
-#include "synod/base/mutant.hpp"
+#include "synod/base/detail/any_duration.hpp"
+#include "synod/base/detail/call_permit.hpp"
+#include "synod/base/detail/time.hpp"
 #include "synod/base/result.hpp"
-#include "synod/base/time.hpp"
 #include "synod/resilience/detail/calls_under_way.hpp"
 
 namespace synod::inline SYNOD_ABI {
@@ -88,7 +88,7 @@ class gradient2_limit {
       long_latency_ *= 0.95;
       samples_ = warm_up;
     }
-    if (SYNOD_MUTANT(limit_grows_unused, calls < limit_ / 2, false)) return;
+    if (calls < limit_ / 2) return;
     double const gradient = between(0.5, options_.tolerance * usual / now, 1.0);
     double const next = limit_ * gradient + options_.queue_size;
     double const smoothed = limit_ * (1 - options_.smoothing) + next * options_.smoothing;
@@ -123,8 +123,7 @@ class gradient2_limit {
     calls_.remove();
     duration latency = now - call.began;
     if (how == call_outcome::cancelled || latency.ns == 0) return;
-    if (SYNOD_MUTANT(fast_failures_are_fast, how == call_outcome::failure, false) &&
-        latency < usual_latency()) {
+    if (how == call_outcome::failure && latency < usual_latency()) {
       latency = usual_latency();
     }
     if (now < sampled_at_) sampled_at_ = now;

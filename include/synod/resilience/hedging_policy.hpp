@@ -1,14 +1,14 @@
 // SPDX-License-Identifier: BSL-1.0
 // Hedging: a second copy of a request that takes long, and whichever answers first.
+// Its names are public; its path is not.
 #pragma once
 
 #include <cstdint>
 #include <optional>
 
-#include "synod/base/any_duration.hpp"
-#include "synod/base/mutant.hpp"
+#include "synod/base/detail/any_duration.hpp"
+#include "synod/base/detail/time.hpp"
 #include "synod/base/result.hpp"
-#include "synod/base/time.hpp"
 
 namespace synod::inline SYNOD_ABI {
 
@@ -67,9 +67,7 @@ class hedged_call {
     next_at_ = now + policy_.delay();
   }
   /// A copy failed, in a way that another may mend: the next is due at once.
-  constexpr void failed(instant now) noexcept {
-    next_at_ = SYNOD_MUTANT(hedges_wait_after_a_failure, now, next_at_);
-  }
+  constexpr void failed(instant now) noexcept { next_at_ = now; }
   /// A server said how long to wait before the next copy.
   constexpr void pushed_back(duration pause, instant now) noexcept { next_at_ = now + pause; }
   /// No more copies.

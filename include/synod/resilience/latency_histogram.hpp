@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: BSL-1.0
 // Latencies and their quantiles.
+// Its names are public; its path is not.
 #pragma once
 
 #include <array>
@@ -7,7 +8,7 @@
 #include <cstdint>
 
 #include "synod/base/compiler.hpp"
-#include "synod/base/time.hpp"
+#include "synod/base/detail/time.hpp"
 
 namespace synod::inline SYNOD_ABI {
 

@@ -1,15 +1,15 @@
 // SPDX-License-Identifier: BSL-1.0
 // A leaky bucket: whatever comes in, calls leave it one by one, at an even pace.
+// Its names are public; its path is not.
 #pragma once
 
 #include <cstdint>
 #include <optional>
 
-#include "synod/base/any_duration.hpp"
+#include "synod/base/detail/any_duration.hpp"
+#include "synod/base/detail/time.hpp"
 #include "synod/base/detail/uint128.hpp"
-#include "synod/base/mutant.hpp"
 #include "synod/base/result.hpp"
-#include "synod/base/time.hpp"
 
 namespace synod::inline SYNOD_ABI {
 
@@ -48,7 +48,7 @@ class leaky_bucket {
     instant const leaves =
         next_ + duration{part_ > 0 ? std::uint64_t{1} : 0};  // not before its time
     next_ = next_ + duration{options_.per.ns / options_.calls};
-    part_ += SYNOD_MUTANT(leak_drifts, options_.per.ns % options_.calls, 0);
+    part_ += options_.per.ns % options_.calls;
     if (part_ >= options_.calls) {
       part_ -= options_.calls;
       next_ = next_ + duration{1};

@@ -1,17 +1,17 @@
 // SPDX-License-Identifier: BSL-1.0
 // Outlier detection: ejects hosts that fail more than the others.
+// Its names are public; its path is not.
 #pragma once
 
 #include <cstddef>
 #include <cstdint>
 #include <source_location>
 
-#include "synod/base/any_duration.hpp"
 #include "synod/base/compiler.hpp"
-#include "synod/base/mutant.hpp"
-#include "synod/base/random.hpp"
+#include "synod/base/detail/any_duration.hpp"
+#include "synod/base/detail/random.hpp"
+#include "synod/base/detail/time.hpp"
 #include "synod/base/result.hpp"
-#include "synod/base/time.hpp"
 
 namespace synod::inline SYNOD_ABI {
 
@@ -96,8 +96,7 @@ class outlier_detector {
   /// succeeded. False: the host is not ejected, or that began before. The next ejection is longer
   /// all the same.
   static constexpr bool uneject(outlier_host& host, instant began, instant now) noexcept {
-    if (!host.ejected_ || SYNOD_MUTANT(old_answers_uneject, began <= host.changed_at_, false))
-      return false;
+    if (!host.ejected_ || began <= host.changed_at_) return false;
     end_ejection(host, now);
     host.requests_ = host.successes_ = 0;
     return true;
@@ -130,7 +129,7 @@ class outlier_detector {
       host.requests_ = host.successes_ = 0;
       if (!host.ejected_ && host.returned_ && now - host.changed_at_ >= options_.interval &&
           host.times_ > 0) {
-        host.times_ -= SYNOD_MUTANT(outliers_are_never_forgiven, 1u, 0u);
+        host.times_ -= 1u;
       }
     }
   }
@@ -154,8 +153,7 @@ class outlier_detector {
   }
 
   constexpr bool is_judged(outlier_host const& host) const noexcept {
-    return SYNOD_MUTANT(mean_with_the_ejected, !host.ejected_, true) && host.requests_ > 0 &&
-           host.requests_ >= options_.minimum_requests;
+    return !host.ejected_ && host.requests_ > 0 && host.requests_ >= options_.minimum_requests;
   }
 
   template <class Hosts>
@@ -193,13 +191,13 @@ class outlier_detector {
         100.0 * static_cast<double>(ejected + 1) / static_cast<double>(hosts.size());
     bool const may =
         percent <= options_.max_ejected_percent || (options_.always_eject_one && ejected == 0);
-    if (SYNOD_MUTANT(all_hosts_are_ejected, !may, false)) return false;
+    if (!may) return false;
     std::uint64_t const base = options_.base_ejection_time.ns;
     std::uint64_t const most = options_.max_ejection_time.ns;
     if (host.times_ * base < most + base) ++host.times_;
     std::uint64_t const time = host.times_ * base < most ? host.times_ * base : most;
     std::uint64_t const jitter = random.below(options_.max_ejection_jitter.ns + 1);
-    host.ejected_for_ = {time + SYNOD_MUTANT(ejections_end_together, jitter, 0)};
+    host.ejected_for_ = {time + jitter};
     host.ejected_ = true;
     host.changed_at_ = now;
     return true;

@@ -1,17 +1,17 @@
 // SPDX-License-Identifier: BSL-1.0
 // The phi accrual failure detector: how unusual the silence of a peer is.
+// Its names are public; its path is not.
 #pragma once
 
 #include <array>
 #include <cstddef>
 #include <cstdint>
 
-#include "synod/base/any_duration.hpp"
 #include "synod/base/compiler.hpp"
+#include "synod/base/detail/any_duration.hpp"
+#include "synod/base/detail/time.hpp"
 #include "synod/base/detail/uint128.hpp"
-#include "synod/base/mutant.hpp"
 #include "synod/base/result.hpp"
-#include "synod/base/time.hpp"
 
 namespace synod::inline SYNOD_ABI {
 
@@ -68,10 +68,10 @@ class basic_phi_detector {
       std::uint64_t const quarter = options_.interval.ns / 4;
       add(options_.interval.ns - quarter);
       add(options_.interval.ns + quarter);
-    } else if (SYNOD_MUTANT(silences_are_samples, !suspects(now), true)) {
+    } else if (!suspects(now)) {
       add((now - last_).ns);
     }
-    heard_ = SYNOD_MUTANT(first_heartbeats_are_ignored, true, count_ > 2);
+    heard_ = true;
     last_ = now;
   }
 
@@ -80,13 +80,11 @@ class basic_phi_detector {
   /// How unusual the silence is: finite and never negative.
   double phi(instant now) noexcept {
     if (now < last_) last_ = now;
-    if (SYNOD_MUTANT(strangers_are_suspects, !heard_, false)) return 0;
+    if (!heard_) return 0;
     double const least = static_cast<double>(options_.min_deviation.ns);
     double const own = deviation();
-    return phi_of(
-        static_cast<double>((now - last_).ns),
-        mean() + SYNOD_MUTANT(every_pause_counts, static_cast<double>(options_.pause.ns), 0),
-        own > least ? own : least);
+    return phi_of(static_cast<double>((now - last_).ns),
+                  mean() + static_cast<double>(options_.pause.ns), own > least ? own : least);
   }
 
   /// Of a silence where intervals have that mean and deviation, all in one unit; the deviation is
@@ -96,10 +94,6 @@ class basic_phi_detector {
     constexpr double ln10 = 2.302585092994046;
     double const y = (silence - mean) / deviation;
     double const z = y * (1.5976 + 0.070566 * y * y);
-    if (SYNOD_MUTANT(phi_is_infinite, false, true)) {
-      double const e = SYNOD_STD(exp)(-z);
-      return -SYNOD_STD(log10)(e / (1 + e));
-    }
     return ((z > 0 ? z : 0) + SYNOD_STD(log1p)(SYNOD_STD(exp)(z > 0 ? -z : z))) / ln10;
   }
 
@@ -112,8 +106,7 @@ class basic_phi_detector {
     // n Σx² − (Σx)² in whole numbers is never below zero, as a difference of averages can be.
     wide const spread = squares_ * count_ - static_cast<wide>(sum_) * sum_;
     double const n = static_cast<double>(count_);
-    return SYNOD_STD(sqrt)(SYNOD_MUTANT(variance_is_negative, static_cast<double>(spread) / (n * n),
-                                        static_cast<double>(squares_) / n - mean() * mean()));
+    return SYNOD_STD(sqrt)(static_cast<double>(spread) / (n * n));
   }
 
   friend bool operator==(basic_phi_detector const&, basic_phi_detector const&) = default;

@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: BSL-1.0
 // One call through several policies, as a state machine.
+// Its names are public; its path is not.
 #pragma once
-
-#include "synod/base/detail/suspend_macros.inc"
 
 #include <array>
 #include <cstdint>
@@ -12,13 +11,12 @@
 #include <type_traits>
 #include <utility>
 
-#include "synod/base/call_outcome.hpp"
-#include "synod/base/fixed_vector.hpp"
-#include "synod/base/min_max.hpp"
-#include "synod/base/mutant.hpp"
-#include "synod/base/random.hpp"
-#include "synod/base/text_stream.hpp"
-#include "synod/base/time.hpp"
+#include "synod/base/detail/call_outcome.hpp"
+#include "synod/base/detail/fixed_vector.hpp"
+#include "synod/base/detail/min_max.hpp"
+#include "synod/base/detail/random.hpp"
+#include "synod/base/detail/text_stream.hpp"
+#include "synod/base/detail/time.hpp"
 #include "synod/resilience/detail/call_hooks.hpp"
 #include "synod/resilience/hedging_policy.hpp"
 #include "synod/resilience/retry_policy.hpp"
@@ -133,7 +131,7 @@ class [[nodiscard]] resilient_call {
     attempt* const one = find(number);
     if (one == nullptr) return steps;
     finish(*one, call_outcome::success, now);
-    if (SYNOD_MUTANT(losers_run_on, true, false)) cancel_all(call_outcome::cancelled, now, steps);
+    cancel_all(call_outcome::cancelled, now, steps);
     return end(call_action::succeed, number, steps);
   }
 
@@ -307,8 +305,7 @@ class [[nodiscard]] resilient_call {
       if (!send(now, steps)) return end(call_action::fail, last_failed_, steps);
     }
     while (copy_at() <= now) {
-      if (!SYNOD_MUTANT(copies_are_free, retried_.has_attempts_left() && may_repeat(now), true) ||
-          !send(now, steps)) {
+      if (!(retried_.has_attempts_left() && may_repeat(now)) || !send(now, steps)) {
         hedged_->stop();
         break;
       }
@@ -362,5 +359,3 @@ constexpr resilient_call<Policies...> resilient(call_seed seed, Policies&... pol
 }
 
 }  // namespace synod::inline SYNOD_ABI
-
-#include "synod/base/detail/restore_macros.inc"

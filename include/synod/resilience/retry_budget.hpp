@@ -1,12 +1,13 @@
 // SPDX-License-Identifier: BSL-1.0
 // The retry budget of Finagle: retries are a part of the requests, not a multiple.
+// Its names are public; its path is not.
 #pragma once
 
 #include <cstdint>
 
-#include "synod/base/any_duration.hpp"
+#include "synod/base/detail/any_duration.hpp"
+#include "synod/base/detail/time.hpp"
 #include "synod/base/result.hpp"
-#include "synod/base/time.hpp"
 #include "synod/resilience/detail/windowed_sum.hpp"
 
 namespace synod::inline SYNOD_ABI {

@@ -1,18 +1,16 @@
 // SPDX-License-Identifier: BSL-1.0
 // Trying again: how often, when, and never beyond the caller's deadline.
+// Its names are public; its path is not.
 #pragma once
-
-#include "synod/base/detail/suspend_macros.inc"
 
 #include <cstdint>
 #include <limits>
 #include <optional>
 
-#include "synod/base/any_duration.hpp"
-#include "synod/base/mutant.hpp"
-#include "synod/base/random.hpp"
+#include "synod/base/detail/any_duration.hpp"
+#include "synod/base/detail/random.hpp"
+#include "synod/base/detail/time.hpp"
 #include "synod/base/result.hpp"
-#include "synod/base/time.hpp"
 #include "synod/resilience/exponential_backoff.hpp"
 
 namespace synod::inline SYNOD_ABI {
@@ -72,7 +70,7 @@ class retried_call {
   constexpr instant attempt_deadline(instant now) const noexcept {
     if (policy_.attempt_timeout().ns == 0) return deadline_;
     instant const own = now + policy_.attempt_timeout();
-    return SYNOD_MUTANT(attempts_outlive_the_call, own < deadline_, true) ? own : deadline_;
+    return own < deadline_ ? own : deadline_;
   }
 
   /// An attempt failed and may be repeated: when the next one begins. None where all attempts are
@@ -84,7 +82,7 @@ class retried_call {
   /// The same where the server said how long to wait. That overrides the backoff, which begins anew
   /// (gRPC, A6).
   [[nodiscard]] constexpr std::optional<instant> pushed_back(duration pause, instant now) noexcept {
-    backoff_ = SYNOD_MUTANT(pushback_keeps_the_backoff, policy_.backoff(), backoff_);
+    backoff_ = policy_.backoff();
     return repeat_after(pause, now);
   }
 
@@ -100,7 +98,7 @@ class retried_call {
   constexpr std::optional<instant> repeat_after(duration pause, instant now) noexcept {
     instant const at = now + pause;
     if (!has_attempts_left()) return {};
-    if (SYNOD_MUTANT(pauses_pass_the_deadline, at >= deadline_, false)) return {};
+    if (at >= deadline_) return {};
     add_attempt();
     return at;
   }
@@ -112,5 +110,3 @@ class retried_call {
 };
 
 }  // namespace synod::inline SYNOD_ABI
-
-#include "synod/base/detail/restore_macros.inc"

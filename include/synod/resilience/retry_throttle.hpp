@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: BSL-1.0
 // The retry throttle of gRPC: no retries while too much fails.
+// Its names are public; its path is not.
 #pragma once
 
 #include <cstdint>
 
-#include "synod/base/mutant.hpp"
 #include "synod/base/result.hpp"
 
 namespace synod::inline SYNOD_ABI {
@@ -42,9 +42,7 @@ class retry_throttle {
     tokens_ = max_ - tokens_ > ratio_ ? tokens_ + ratio_ : max_;
   }
 
-  constexpr bool allows_retry() const noexcept {
-    return SYNOD_MUTANT(throttle_opens_at_half, 2 * tokens_ > max_, 2 * tokens_ >= max_);
-  }
+  constexpr bool allows_retry() const noexcept { return 2 * tokens_ > max_; }
 
   friend constexpr bool operator==(retry_throttle const&, retry_throttle const&) = default;
 

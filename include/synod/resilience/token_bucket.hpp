@@ -1,15 +1,15 @@
 // SPDX-License-Identifier: BSL-1.0
 // A token bucket: so much in the long run, and bursts of a known size.
+// Its names are public; its path is not.
 #pragma once
 
 #include <cstdint>
 #include <optional>
 
-#include "synod/base/any_duration.hpp"
+#include "synod/base/detail/any_duration.hpp"
+#include "synod/base/detail/time.hpp"
 #include "synod/base/detail/uint128.hpp"
-#include "synod/base/mutant.hpp"
 #include "synod/base/result.hpp"
-#include "synod/base/time.hpp"
 
 namespace synod::inline SYNOD_ABI {
 
@@ -70,10 +70,7 @@ class token_bucket {
     refilled_ = now;
     std::uint64_t const room = options_.capacity - tokens_;
     // In units of 1 / per. Even 2^64 ns of 2^64 tokens have room in 128 bits.
-    wide const come =
-        SYNOD_MUTANT(bucket_overflows, static_cast<wide>(elapsed) * options_.tokens,
-                     static_cast<wide>(static_cast<std::uint64_t>(elapsed * options_.tokens))) +
-        part_;
+    wide const come = static_cast<wide>(elapsed) * options_.tokens + part_;
     if ((come >> 64) == 0) [[likely]] {  // a division of 128 bits takes ten times as long
       add(static_cast<std::uint64_t>(come) / options_.per.ns,
           static_cast<std::uint64_t>(come) % options_.per.ns, room);
@@ -84,7 +81,7 @@ class token_bucket {
   constexpr void add(wide whole, std::uint64_t part, std::uint64_t room) noexcept {
     bool const full = whole >= room;
     tokens_ += full ? room : static_cast<std::uint64_t>(whole);
-    part_ = full ? 0 : SYNOD_MUTANT(bucket_forgets_parts, part, 0);
+    part_ = full ? 0 : part;
   }
 
   token_bucket_options options_;

@@ -12,12 +12,12 @@
 #include <span>
 #include <string_view>
 
-#include "synod/base/abi.hpp"
 #include "synod/base/compiler.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/base/result.hpp"
-#include "synod/hash/xxh3.hpp"
-#include "synod/ring/bucket_placement.hpp"
+#include "synod/hash/detail/xxh3.hpp"
 #include "synod/ring/detail/anchor_table.hpp"
+#include "synod/ring/detail/bucket_placement.hpp"
 #include "synod/ring/detail/node_removal.hpp"
 #include "synod/ring/detail/node_table.hpp"
 #include "synod/ring/detail/rare_points.hpp"
@@ -40,7 +40,7 @@ struct ring_state;
 /// removed last. So the placement depends on the order of all changes, which users replicate as a
 /// log; that state is part of equality.
 ///
-/// Two bases, chosen when it is made (docs/ring-implementation.md):
+/// Two bases, chosen when it is made (docs/internals.md):
 /// - `make(nodes)`: the first draw is JumpBackHash over the buckets there have been, and where none
 ///   is removed, a node more gets a new one. As many nodes as anybody wants.
 /// - `make(nodes, capacity)`: the anchor of the paper, with buckets for so many nodes and no more,

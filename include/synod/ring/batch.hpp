@@ -13,9 +13,9 @@
 #include <source_location>
 #include <span>
 
-#include "synod/base/abi.hpp"
-#include "synod/base/contract.hpp"
-#include "synod/hash/policy.hpp"
+#include "synod/base/detail/abi.hpp"
+#include "synod/base/detail/contract.hpp"
+#include "synod/hash/detail/policy.hpp"
 #include "synod/ring/detail/batch_lookup.hpp"
 
 namespace synod::inline SYNOD_ABI {

@@ -17,7 +17,7 @@
 #include <type_traits>
 #include <utility>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/ring/batch.hpp"
 
 namespace synod::inline SYNOD_ABI {

@@ -12,12 +12,11 @@
 #include <span>
 #include <utility>
 
-#include "synod/base/abi.hpp"
 #include "synod/base/compiler.hpp"
-#include "synod/base/contract.hpp"
-#include "synod/base/mutant.hpp"
+#include "synod/base/detail/abi.hpp"
+#include "synod/base/detail/contract.hpp"
 #include "synod/base/result.hpp"
-#include "synod/hash/policy.hpp"
+#include "synod/hash/detail/policy.hpp"
 #include "synod/ring/detail/any_placement.hpp"
 #include "synod/ring/detail/hot_keys.hpp"
 #include "synod/ring/detail/node_list.hpp"
@@ -119,7 +118,7 @@ class bounded_loads {
   load_place assign_hash(std::uint64_t hash) noexcept {
     if (weight_ == 0) return {};
     SYNOD_EXPECTS(items_ < max_items, "bounded loads: more than 2^47 items");
-    std::uint64_t const then = items_ + SYNOD_MUTANT(room_before_counting, 1u, 0u);
+    std::uint64_t const then = items_ + 1u;
     std::uint32_t node = hot_.any() ? find_recorded(hash, then) : no_node;
     if (node == no_node) node = find_by_walk(hash, then);
     SYNOD_EXPECTS(node != no_node, "bounded loads: no node has room");
@@ -266,8 +265,7 @@ class bounded_loads {
     if (load.open == 0) return false;
     wide const part = wide{weight_} * factor_.denominator();
     wide const most = factor_.times(wide{load.weight} * then);
-    return SYNOD_MUTANT(capacity_rounded_down, load.items * part < most,
-                        (load.items + 1) * part <= most);
+    return load.items * part < most;
   }
   // The least `then` at which the node takes an item.
   std::uint32_t room_from(std::uint32_t node) const noexcept {

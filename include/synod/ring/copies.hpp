@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: BSL-1.0
 // What to copy where when one ring follows another and every key has several replicas.
+// Its names are public; its path is not.
 #pragma once
-
-#include "synod/base/detail/suspend_macros.inc"
 
 #include <algorithm>
 #include <cstddef>
@@ -12,9 +11,8 @@
 #include <type_traits>
 #include <utility>
 
-#include "synod/base/abi.hpp"
-#include "synod/base/contract.hpp"
-#include "synod/base/mutant.hpp"
+#include "synod/base/detail/abi.hpp"
+#include "synod/base/detail/contract.hpp"
 #include "synod/ring/interval.hpp"
 #include "synod/ring/node.hpp"
 #include "synod/ring/placement.hpp"
@@ -95,8 +93,7 @@ class copy_plan {
       void add(pair const& one) noexcept { all[size++] = one; }
       bool has(pair const& one) const noexcept {
         return std::any_of(all, all + size, [&](pair const& other) {
-          return one.to == other.to &&
-                 SYNOD_MUTANT(copies_joined_by_target, one.from == other.from, true);
+          return one.to == other.to && one.from == other.from;
         });
       }
     };
@@ -145,8 +142,7 @@ class copy_plan {
           before_->replicas_of(next_, std::span{olds, count_}, how_).found;
       std::size_t const new_count = after_->replicas_of(next_, std::span{news, count_}, how_).found;
       auto const same = [&](std::size_t i, std::size_t k) {
-        return SYNOD_MUTANT(copies_by_place, true, i == k) &&
-               before_->nodes()[olds[i]].name == after_->nodes()[news[k]].name;
+        return before_->nodes()[olds[i]].name == after_->nodes()[news[k]].name;
       };
       std::size_t equal = 0;  // most sets stay as they are
       while (equal < old_count && equal < new_count && same(equal, equal)) ++equal;
@@ -264,5 +260,3 @@ auto copies(Before&& before, After&& after, std::size_t count)
 }
 
 }  // namespace synod::inline SYNOD_ABI
-
-#include "synod/base/detail/restore_macros.inc"

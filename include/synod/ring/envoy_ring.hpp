@@ -10,14 +10,14 @@
 #include <span>
 #include <string_view>
 
-#include "synod/base/abi.hpp"
 #include "synod/base/compiler.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/base/result.hpp"
-#include "synod/hash/xxh64.hpp"
+#include "synod/hash/detail/xxh64.hpp"
 #include "synod/ring/detail/ieee_double.hpp"
-#include "synod/ring/layout_ring.hpp"
+#include "synod/ring/detail/layout_ring.hpp"
+#include "synod/ring/detail/normal_weights.hpp"
 #include "synod/ring/node.hpp"
-#include "synod/ring/normal_weights.hpp"
 
 namespace synod::inline SYNOD_ABI {
 
@@ -92,7 +92,7 @@ inline constexpr bool has_text_keys<basic_layout_ring<envoy_layout<Hash>>> = tru
 ///
 /// A node's points are XXH64 of "name_i"; how many, follows from running sums over all nodes. So
 /// they depend on the other nodes and on their order, and become fewer as nodes join: keys then
-/// move between nodes that stay (docs/ring-layouts.md has figures). Of points that fall together,
+/// move between nodes that stay (docs/placements.md has figures). Of points that fall together,
 /// that of the node listed first owns; Envoy leaves that open.
 ///
 /// Errors beyond those of `hash_ring`: sizes out of their range (`bad_option`); weights whose sum

@@ -11,11 +11,11 @@
 #include <type_traits>
 #include <utility>
 
-#include "synod/base/abi.hpp"
-#include "synod/hash/policy.hpp"
-#include "synod/hash/xxh3.hpp"
+#include "synod/base/detail/abi.hpp"
+#include "synod/hash/detail/policy.hpp"
+#include "synod/hash/detail/xxh3.hpp"
+#include "synod/reflect/detail/shape.hpp"
 #include "synod/reflect/members.hpp"
-#include "synod/reflect/shape.hpp"
 #include "synod/ring/detail/key_check.hpp"
 
 namespace synod::inline SYNOD_ABI {

@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: BSL-1.0
 // The consistent hash ring (Karger et al., STOC 1997) with virtual nodes and weights.
+// Its names are public; its path is not.
 #pragma once
-
-#include "synod/base/detail/suspend_macros.inc"
 
 #include <algorithm>
 #include <cstddef>
@@ -13,12 +12,11 @@
 #include <string_view>
 #include <utility>
 
-#include "synod/base/abi.hpp"
-#include "synod/base/contract.hpp"
-#include "synod/base/mutant.hpp"
+#include "synod/base/detail/abi.hpp"
+#include "synod/base/detail/contract.hpp"
 #include "synod/base/result.hpp"
-#include "synod/hash/policy.hpp"
-#include "synod/hash/xxh3.hpp"
+#include "synod/hash/detail/policy.hpp"
+#include "synod/hash/detail/xxh3.hpp"
 #include "synod/ring/detail/line_cursor.hpp"
 #include "synod/ring/detail/line_edit.hpp"
 #include "synod/ring/detail/line_table.hpp"
@@ -54,7 +52,7 @@ using node_share = basic_node_share<std::string_view>;
 ///
 /// The placement is fixed for all time, and part of the interface:
 /// - Virtual node i of a node is at output i, from 0 on, of SplitMix64 seeded with
-///   `Hash::hash(name, 0)`, which is `splitmix64` (base/random.hpp). A node has
+///   `Hash::hash(name, 0)`, which is `splitmix64` (base/detail/random.hpp). A node has
 ///   max(1, round(160 x weight)) of them (`ring_options` changes the 160). A key is at its hash
 ///   with seed 0 (`hash_of`).
 /// - A hash belongs to the first point at or after it; beyond the last point, to the first one.
@@ -91,8 +89,7 @@ class basic_hash_ring : public detail::placement_base<basic_hash_ring<Hash, Name
     basic_hash_ring made;
     made.options_ = options;
     detail::node_table<Name> table;
-    auto const wrong = table.build(
-        nodes, SYNOD_MUTANT(Q02, detail::node_order::by_name, detail::node_order::as_given));
+    auto const wrong = table.build(nodes, detail::node_order::by_name);
     if (wrong.code != errc::ok) return wrong;
     if (auto const many = made.too_many_points(nodes); many.code != errc::ok) return many;
     if (auto const no = made.become(std::move(table)); no.code != errc::ok) return no;
@@ -134,9 +131,7 @@ class basic_hash_ring : public detail::placement_base<basic_hash_ring<Hash, Name
   }
 
   /// Index of the node that a hash belongs to, or `no_node`. Expected O(1), one cache line.
-  std::uint32_t owner_index_of(std::uint64_t hash) const noexcept {
-    return points_.owner(SYNOD_MUTANT(Q01, hash, hash + 1));
-  }
+  std::uint32_t owner_index_of(std::uint64_t hash) const noexcept { return points_.owner(hash); }
 
   /// The owners of many hashes: the first `hashes.size()` elements of `out`, which has as many at
   /// least. Faster than one by one: memory is read ahead.
@@ -423,5 +418,3 @@ using hash_ring = basic_hash_ring<>;
 using numbered_hash_ring = basic_hash_ring<xxh3, node_id>;
 
 }  // namespace synod::inline SYNOD_ABI
-
-#include "synod/base/detail/restore_macros.inc"

@@ -12,13 +12,13 @@
 #include <type_traits>
 #include <utility>
 
-#include "synod/base/abi.hpp"
 #include "synod/base/compiler.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/base/result.hpp"
-#include "synod/hash/policy.hpp"
+#include "synod/hash/detail/policy.hpp"
 #include "synod/ring/detail/any_placement.hpp"
+#include "synod/ring/detail/node_text.hpp"
 #include "synod/ring/detail/published.hpp"
-#include "synod/ring/node_text.hpp"
 #include "synod/ring/placement.hpp"
 
 namespace synod::inline SYNOD_ABI {

@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: BSL-1.0
 // Parts of the hash space, measured exactly.
+// Its names are public; its path is not.
 #pragma once
 
 #include <compare>
 #include <cstdint>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/base/detail/uint128.hpp"
 
 namespace synod::inline SYNOD_ABI {

@@ -2,19 +2,20 @@
 // Jump consistent hashing (Lamping & Veach 2014, arXiv 1406.2294).
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <cstdint>
 #include <source_location>
 #include <string_view>
 
-#include "synod/base/abi.hpp"
 #include "synod/base/compiler.hpp"
-#include "synod/base/contract.hpp"
+#include "synod/base/detail/abi.hpp"
+#include "synod/base/detail/contract.hpp"
+#include "synod/base/detail/ids.hpp"
 #include "synod/base/detail/uint128.hpp"
-#include "synod/base/ids.hpp"
-#include "synod/base/mutant.hpp"
-#include "synod/hash/xxh3.hpp"
-#include "synod/ring/bucket.hpp"
-#include "synod/ring/bucket_placement.hpp"
+#include "synod/hash/detail/xxh3.hpp"
+#include "synod/ring/detail/bucket.hpp"
+#include "synod/ring/detail/bucket_placement.hpp"
 #include "synod/ring/detail/ieee_double.hpp"
 
 namespace synod::inline SYNOD_ABI {
@@ -71,8 +72,7 @@ constexpr std::uint32_t jump_bucket(
     std::uint64_t hash, std::uint32_t buckets,
     std::source_location by = std::source_location::current()) noexcept {
   SYNOD_EXPECTS_OF(by, buckets - 1 < max_buckets, "jump: no buckets, or more than 2^31 - 1");
-  detail::jump_walk walk{hash,
-                         SYNOD_MUTANT(jump_goes_too_far, buckets, std::uint64_t{buckets} + 1)};
+  detail::jump_walk walk{hash, buckets};
   // Nine in ten keys need no more steps than these. Idling through the rest of them is cheaper than
   // a branch that the CPU cannot predict, unless `buckets` is too loose a bound for rounding.
   int const bits = 64 - SYNOD_COUNTL_ZERO64(buckets);
@@ -100,3 +100,5 @@ using jump = basic_jump<>;
 using numbered_jump = basic_jump<xxh3, node_id>;
 
 }  // namespace synod::inline SYNOD_ABI
+
+#include "synod/base/detail/restore_macros.inc"

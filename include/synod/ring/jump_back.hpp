@@ -2,21 +2,22 @@
 // JumpBackHash (Ertl 2024, arXiv 2403.18682): jump hashing in constant time, in integers.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <array>
 #include <bit>
 #include <cstdint>
 #include <source_location>
 #include <string_view>
 
-#include "synod/base/abi.hpp"
 #include "synod/base/compiler.hpp"
-#include "synod/base/contract.hpp"
-#include "synod/base/ids.hpp"
-#include "synod/base/mutant.hpp"
-#include "synod/base/random.hpp"
-#include "synod/hash/xxh3.hpp"
-#include "synod/ring/bucket.hpp"
-#include "synod/ring/bucket_placement.hpp"
+#include "synod/base/detail/abi.hpp"
+#include "synod/base/detail/contract.hpp"
+#include "synod/base/detail/ids.hpp"
+#include "synod/base/detail/random.hpp"
+#include "synod/hash/detail/xxh3.hpp"
+#include "synod/ring/detail/bucket.hpp"
+#include "synod/ring/detail/bucket_placement.hpp"
 
 namespace synod::inline SYNOD_ABI {
 
@@ -86,7 +87,7 @@ class jump_back_buckets {
       found = first_inside(found, first_inside(static_cast<std::uint32_t>(more) & all_,
                                                static_cast<std::uint32_t>(more >> 32) & all_));
     } while (found >= buckets_);
-    return SYNOD_MUTANT(jump_back_keeps_the_draw, if_below(below, found, found, lower), found);
+    return if_below(below, found, found, lower);
   }
 
  private:
@@ -131,3 +132,5 @@ using jump_back = basic_jump_back<>;
 using numbered_jump_back = basic_jump_back<xxh3, node_id>;
 
 }  // namespace synod::inline SYNOD_ABI
+
+#include "synod/base/detail/restore_macros.inc"

@@ -3,25 +3,27 @@
 // names, so that keys stay where those clients put them.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <cstddef>
 #include <cstdint>
 #include <span>
 #include <string_view>
 #include <type_traits>
 
-#include "synod/base/abi.hpp"
-#include "synod/base/random.hpp"
+#include "synod/base/detail/abi.hpp"
+#include "synod/base/detail/random.hpp"
 #include "synod/base/result.hpp"
-#include "synod/hash/md5.hpp"
-#include "synod/hash/one_at_a_time.hpp"
-#include "synod/hash/policy.hpp"
+#include "synod/hash/detail/md5.hpp"
+#include "synod/hash/detail/one_at_a_time.hpp"
+#include "synod/hash/detail/policy.hpp"
 #include "synod/ring/detail/ieee_double.hpp"
+#include "synod/ring/detail/layout_ring.hpp"
 #include "synod/ring/detail/md5_batch.hpp"
 #include "synod/ring/detail/node_table.hpp"
+#include "synod/ring/detail/normal_weights.hpp"
 #include "synod/ring/detail/shared_array.hpp"
-#include "synod/ring/layout_ring.hpp"
 #include "synod/ring/node.hpp"
-#include "synod/ring/normal_weights.hpp"
 
 namespace synod::inline SYNOD_ABI {
 
@@ -197,3 +199,5 @@ template <ketama Client>
 using ketama_ring = basic_layout_ring<detail::ketama_layout<Client>>;
 
 }  // namespace synod::inline SYNOD_ABI
+
+#include "synod/base/detail/restore_macros.inc"

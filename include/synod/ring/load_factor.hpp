@@ -1,15 +1,14 @@
 // SPDX-License-Identifier: BSL-1.0
 // How far above its part a node's load may go, and weights as whole numbers.
+// Its names are public; its path is not.
 #pragma once
-
-#include "synod/base/detail/suspend_macros.inc"
 
 #include <algorithm>
 #include <bit>
 #include <cstdint>
 #include <span>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/base/result.hpp"
 #include "synod/ring/interval.hpp"
 #include "synod/ring/node.hpp"
@@ -93,5 +92,3 @@ class whole_weights {
 
 }  // namespace detail
 }  // namespace synod::inline SYNOD_ABI
-
-#include "synod/base/detail/restore_macros.inc"

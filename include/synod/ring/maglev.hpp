@@ -11,20 +11,20 @@
 #include <span>
 #include <string_view>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/base/detail/uint128.hpp"
 #include "synod/base/result.hpp"
-#include "synod/hash/xxh3.hpp"
-#include "synod/hash/xxh64.hpp"
+#include "synod/hash/detail/xxh3.hpp"
+#include "synod/hash/detail/xxh64.hpp"
 #include "synod/ring/detail/ieee_double.hpp"
 #include "synod/ring/detail/node_table.hpp"
+#include "synod/ring/detail/normal_weights.hpp"
 #include "synod/ring/detail/rare_points.hpp"
 #include "synod/ring/detail/remade_placement.hpp"
 #include "synod/ring/detail/shared_array.hpp"
 #include "synod/ring/hash_ring.hpp"
 #include "synod/ring/interval.hpp"
 #include "synod/ring/node.hpp"
-#include "synod/ring/normal_weights.hpp"
 
 namespace synod::inline SYNOD_ABI {
 

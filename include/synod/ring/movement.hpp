@@ -3,12 +3,14 @@
 // algorithm; placements that own intervals have `plan`, which needs no keys.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <cstdint>
 #include <type_traits>
 #include <utility>
 
-#include "synod/base/abi.hpp"
-#include "synod/hash/policy.hpp"
+#include "synod/base/detail/abi.hpp"
+#include "synod/hash/detail/policy.hpp"
 #include "synod/ring/detail/any_placement.hpp"
 #include "synod/ring/node.hpp"
 #include "synod/ring/placement.hpp"
@@ -88,3 +90,5 @@ constexpr key_movement movement_of_keys(Before const& before, After const& after
 }
 
 }  // namespace synod::inline SYNOD_ABI
+
+#include "synod/base/detail/restore_macros.inc"

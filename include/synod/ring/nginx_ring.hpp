@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSL-1.0
-// The layout of nginx's `hash ... consistent` (docs/ring-layouts.md).
+// The layout of nginx's `hash ... consistent` (docs/placements.md).
 #pragma once
 
 #include "synod/base/detail/suspend_macros.inc"
@@ -11,10 +11,10 @@
 #include <string_view>
 #include <utility>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/base/result.hpp"
 #include "synod/ring/detail/crc32_hash.hpp"
-#include "synod/ring/layout_ring.hpp"
+#include "synod/ring/detail/layout_ring.hpp"
 #include "synod/ring/node.hpp"
 
 namespace synod::inline SYNOD_ABI {

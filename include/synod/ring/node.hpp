@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: BSL-1.0
 // Nodes as a placement is given them: a name or an id, a weight, a zone.
+// Its names are public; its path is not.
 #pragma once
 
 #include <concepts>
@@ -8,12 +9,12 @@
 #include <type_traits>
 #include <utility>
 
-#include "synod/base/abi.hpp"
 #include "synod/base/compiler.hpp"
-#include "synod/base/ids.hpp"
-#include "synod/hash/policy.hpp"
+#include "synod/base/detail/abi.hpp"
+#include "synod/base/detail/ids.hpp"
+#include "synod/hash/detail/policy.hpp"
 #include "synod/ring/detail/ieee_double.hpp"
-#include "synod/ring/node_text.hpp"
+#include "synod/ring/detail/node_text.hpp"
 
 namespace synod::inline SYNOD_ABI {
 
@@ -62,7 +63,7 @@ struct basic_ring_node {
 /// A node with a text for a name: any bytes but none at all.
 using ring_node = basic_ring_node<node_text, node_text>;
 using ring_node_view = basic_ring_node<std::string_view>;
-/// A node with a number for a name, hashed as an integer key is (hash/policy.hpp).
+/// A node with a number for a name, hashed as an integer key is (hash/detail/policy.hpp).
 using numbered_node = basic_ring_node<node_id, node_text>;
 
 /// Points of a node of weight 1. The standard deviation of its share is about 1 / sqrt(160) = 8 %

@@ -1,12 +1,13 @@
 // SPDX-License-Identifier: BSL-1.0
 // Where an item goes whose node is full.
+// Its names are public; its path is not.
 #pragma once
 
 #include <cstdint>
 #include <type_traits>
 
-#include "synod/base/abi.hpp"
-#include "synod/base/random.hpp"
+#include "synod/base/detail/abi.hpp"
+#include "synod/base/detail/random.hpp"
 #include "synod/ring/detail/first_candidate.hpp"
 #include "synod/ring/node.hpp"
 

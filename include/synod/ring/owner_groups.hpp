@@ -13,7 +13,7 @@
 #include <span>
 #include <utility>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/base/result.hpp"
 #include "synod/ring/batch.hpp"
 #include "synod/ring/detail/any_placement.hpp"

@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: BSL-1.0
 // What every placement of keys on nodes offers, whatever its algorithm.
+// Its names are public; its path is not.
 #pragma once
-
-#include "synod/base/detail/suspend_macros.inc"
 
 #include <algorithm>
 #include <concepts>
@@ -14,19 +13,19 @@
 #include <type_traits>
 #include <utility>
 
-#include "synod/base/abi.hpp"
 #include "synod/base/compiler.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/base/named_error.hpp"
 #include "synod/base/result.hpp"
-#include "synod/hash/policy.hpp"
+#include "synod/hash/detail/policy.hpp"
 #include "synod/ring/detail/first_candidate.hpp"
 #include "synod/ring/detail/key_check.hpp"
 #include "synod/ring/detail/node_changes.hpp"
 #include "synod/ring/detail/node_list.hpp"
 #include "synod/ring/detail/node_removal.hpp"
 #include "synod/ring/detail/placement_options.hpp"
+#include "synod/ring/detail/print.hpp"
 #include "synod/ring/node.hpp"
-#include "synod/ring/print.hpp"
 #include "synod/ring/replicas.hpp"
 
 namespace synod::inline SYNOD_ABI {
@@ -323,7 +322,7 @@ class placement_base {
   }
 
   /// Where a key is in the hash space. Text is hashed as its characters, bytes as they are,
-  /// integers as eight little-endian bytes (hash/policy.hpp).
+  /// integers as eight little-endian bytes (hash/detail/policy.hpp).
   template <key_like Key>
   static constexpr std::uint64_t hash_of(Key const& key) noexcept {
     static_assert(sizeof(key_check<Placement, Key>) != 0);
@@ -479,5 +478,3 @@ class placement_base {
 
 }  // namespace detail
 }  // namespace synod::inline SYNOD_ABI
-
-#include "synod/base/detail/restore_macros.inc"

@@ -12,8 +12,7 @@
 #include <type_traits>
 #include <utility>
 
-#include "synod/base/abi.hpp"
-#include "synod/base/mutant.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/ring/interval.hpp"
 #include "synod/ring/node.hpp"
 #include "synod/ring/point.hpp"
@@ -217,8 +216,7 @@ class ring_plan {
       to_ = after_.node();
       do {
         std::uint64_t const last = std::min(before_.last(), after_.last());
-        move_.interval.last =
-            SYNOD_MUTANT(plan_ends_one_early, last, last > next_ ? last - 1 : last);
+        move_.interval.last = last;
         next_piece();
       } while (!exhausted_ && before_.owner() == move_.from && after_.owner() == move_.to);
     }

@@ -9,7 +9,7 @@
 #include <cstdint>
 #include <span>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/base/detail/owning_span.hpp"
 #include "synod/base/result.hpp"
 #include "synod/ring/detail/mapped_walk.hpp"

@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: BSL-1.0
 // A virtual node, and the order of all of them.
+// Its names are public; its path is not.
 #pragma once
 
 #include <compare>
 #include <cstdint>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 
 namespace synod::inline SYNOD_ABI {
 

@@ -12,9 +12,9 @@
 #include <span>
 #include <string_view>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/base/result.hpp"
-#include "synod/hash/xxh3.hpp"
+#include "synod/hash/detail/xxh3.hpp"
 #include "synod/ring/detail/ieee_double.hpp"
 #include "synod/ring/detail/node_table.hpp"
 #include "synod/ring/detail/rare_points.hpp"
@@ -35,7 +35,7 @@ struct batch_lookup;
 /// change of a node moves only keys to or from that node. A look-up asks every node: O(nodes).
 ///
 /// The placement is fixed for all time, and part of the interface. With n = `Hash::hash(name, 0)`
-/// and h the key's hash, t is the upper 53 bits of `mix64(h ^ n)` (base/random.hpp) and
+/// and h the key's hash, t is the upper 53 bits of `mix64(h ^ n)` (base/detail/random.hpp) and
 /// u = 1 - (t + 1/2) / 2^53. The logarithm is our own, in integers (ring/detail/negative_log.hpp);
 /// its product with 1 / weight is rounded to double once. Equal products go by t, then by name. So
 /// the nodes as a set determine everything.

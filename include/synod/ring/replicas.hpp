@@ -3,9 +3,8 @@
 //
 // A placement names candidates for a hash, in order of preference, nodes possibly again and again;
 // what is here picks from them. So distinctness, zones and the shortfall are the same for all.
+// Its names are public; its path is not.
 #pragma once
-
-#include "synod/base/detail/suspend_macros.inc"
 
 #include <algorithm>
 #include <concepts>
@@ -14,9 +13,8 @@
 #include <span>
 #include <utility>
 
-#include "synod/base/abi.hpp"
 #include "synod/base/compiler.hpp"
-#include "synod/base/mutant.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/ring/detail/rare_points.hpp"
 #include "synod/ring/node.hpp"
 
@@ -126,7 +124,7 @@ class replica_picker {
   /// Whether two nodes may not stand in one set, at this stage.
   constexpr bool clash(std::uint32_t a, std::uint32_t b) const noexcept {
     if (!is_by_zone()) return a == b;
-    return SYNOD_MUTANT(zone_counted_twice, from_.zone_of[a] == from_.zone_of[b], a == b);
+    return from_.zone_of[a] == from_.zone_of[b];
   }
 
   /// Whether a candidate on the way here was given that clashes with `node`, the current one: by
@@ -375,5 +373,3 @@ class replica_walk {
 };
 
 }  // namespace synod::inline SYNOD_ABI
-
-#include "synod/base/detail/restore_macros.inc"

@@ -10,7 +10,7 @@
 #include <utility>
 #include <vector>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/base/result.hpp"
 #include "synod/ring/detail/any_placement.hpp"
 #include "synod/ring/detail/ring_record.hpp"

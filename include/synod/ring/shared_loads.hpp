@@ -9,8 +9,8 @@
 #include <source_location>
 #include <utility>
 
-#include "synod/base/abi.hpp"
-#include "synod/base/contract.hpp"
+#include "synod/base/detail/abi.hpp"
+#include "synod/base/detail/contract.hpp"
 #include "synod/base/detail/temporaries.hpp"
 #include "synod/base/result.hpp"
 #include "synod/ring/bounded.hpp"

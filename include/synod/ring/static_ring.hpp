@@ -16,10 +16,10 @@
 #include <type_traits>
 #include <utility>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/base/result.hpp"
-#include "synod/hash/policy.hpp"
-#include "synod/hash/xxh3.hpp"
+#include "synod/hash/detail/policy.hpp"
+#include "synod/hash/detail/xxh3.hpp"
 #include "synod/ring/detail/line.hpp"
 #include "synod/ring/detail/node_list.hpp"
 #include "synod/ring/detail/point_store.hpp"

@@ -12,11 +12,10 @@
 #include <span>
 #include <string_view>
 
-#include "synod/base/abi.hpp"
-#include "synod/base/mutant.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/base/result.hpp"
-#include "synod/hash/policy.hpp"
-#include "synod/hash/xxh3.hpp"
+#include "synod/hash/detail/policy.hpp"
+#include "synod/hash/detail/xxh3.hpp"
 #include "synod/ring/detail/flat_points.hpp"
 #include "synod/ring/detail/node_changes.hpp"
 #include "synod/ring/detail/node_list.hpp"
@@ -114,7 +113,7 @@ class basic_thinned_ring
     detail::sight<OneIn> const eye{hash};
     std::uint32_t seen = marks_.first_seen(eye, first, points_.size());
     if (seen == points_.size()) {
-      seen = SYNOD_MUTANT(thinned_without_wrap, marks_.first_seen(eye, 0, first), first);
+      seen = marks_.first_seen(eye, 0, first);
     }
     return points_.owners()[seen];  // `first` where none is seen in a whole turn
   }

@@ -14,11 +14,11 @@
 #include <string_view>
 #include <utility>
 
-#include "synod/base/abi.hpp"
-#include "synod/base/contract.hpp"
+#include "synod/base/detail/abi.hpp"
+#include "synod/base/detail/contract.hpp"
 #include "synod/base/result.hpp"
-#include "synod/hash/policy.hpp"
-#include "synod/hash/xxh3.hpp"
+#include "synod/hash/detail/policy.hpp"
+#include "synod/hash/detail/xxh3.hpp"
 #include "synod/ring/detail/line_cursor.hpp"
 #include "synod/ring/detail/line_table.hpp"
 #include "synod/ring/detail/node_changes.hpp"

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSL-1.0
-// The layout of twemproxy's `distribution: ketama` (docs/ring-layouts.md).
+// The layout of twemproxy's `distribution: ketama` (docs/placements.md).
 #pragma once
 
 #include "synod/base/detail/suspend_macros.inc"
@@ -9,8 +9,8 @@
 #include <span>
 #include <string_view>
 
-#include "synod/base/abi.hpp"
-#include "synod/base/random.hpp"
+#include "synod/base/detail/abi.hpp"
+#include "synod/base/detail/random.hpp"
 #include "synod/ring/detail/crc32_hash.hpp"
 #include "synod/ring/ketama.hpp"
 

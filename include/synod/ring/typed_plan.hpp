@@ -8,8 +8,8 @@
 #include <cstdint>
 #include <source_location>
 
-#include "synod/base/abi.hpp"
-#include "synod/base/contract.hpp"
+#include "synod/base/detail/abi.hpp"
+#include "synod/base/detail/contract.hpp"
 #include "synod/ring/copies.hpp"
 #include "synod/ring/detail/mapped_walk.hpp"
 #include "synod/ring/plan.hpp"

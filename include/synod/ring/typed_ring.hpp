@@ -17,8 +17,8 @@
 #include <utility>
 #include <vector>
 
-#include "synod/base/abi.hpp"
-#include "synod/base/contract.hpp"
+#include "synod/base/detail/abi.hpp"
+#include "synod/base/detail/contract.hpp"
 #include "synod/base/result.hpp"
 #include "synod/ring/detail/any_placement.hpp"
 #include "synod/ring/detail/mapped_walk.hpp"

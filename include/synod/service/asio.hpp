@@ -18,7 +18,7 @@
 #include <memory>
 #include <utility>
 
-#include "synod/service/operation.hpp"
+#include "synod/service/detail/operation.hpp"
 #include "synod/service/replicated.hpp"
 
 namespace synod::inline SYNOD_ABI::detail {

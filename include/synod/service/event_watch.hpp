@@ -2,11 +2,13 @@
 // Follows the events of a machine: each once, in order.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <cstdint>
 #include <source_location>
 #include <utility>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/base/reply.hpp"
 #include "synod/machine/event_history.hpp"
 
@@ -69,3 +71,5 @@ class event_watch {
 };
 
 }  // namespace synod::inline SYNOD_ABI
+
+#include "synod/base/detail/restore_macros.inc"

@@ -9,11 +9,10 @@
 #include <span>
 #include <vector>
 
-#include "synod/base/mutant.hpp"
 #include "synod/consensus/payload.hpp"
-#include "synod/machine/session_client.hpp"
-#include "synod/machine/session_commands.hpp"
-#include "synod/replica/answer.hpp"
+#include "synod/machine/detail/session_client.hpp"
+#include "synod/machine/detail/session_commands.hpp"
+#include "synod/replica/detail/answer.hpp"
 
 namespace synod::inline SYNOD_ABI {
 
@@ -67,9 +66,7 @@ class exactly_once_client {
     if (said) hear(*said);
   }
   /// `next()` was proposed, and nobody will say what became of it: a node died, or took too long.
-  void no_answer() noexcept {
-    perhaps_ = SYNOD_MUTANT(client_forgets_attempts, perhaps_ || step_ == step::request, false);
-  }
+  void no_answer() noexcept { perhaps_ = perhaps_ || step_ == step::request; }
 
   /// Ends the command: `not_done`, or `unknown` where it may have been executed or may yet be.
   void give_up() noexcept {
@@ -84,7 +81,7 @@ class exactly_once_client {
     state_ = how;
     // Late copies of the command must not be executed behind the next one: its session is closed.
     if (how == state::unknown) {
-      step_ = SYNOD_MUTANT(client_leaves_late_copies, step::close, step::open);
+      step_ = step::close;
     }
   }
 

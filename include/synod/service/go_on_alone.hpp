@@ -13,22 +13,21 @@
 #include <string>
 #include <string_view>
 
-#include "synod/base/abi.hpp"
-#include "synod/base/ids.hpp"
-#include "synod/base/mutant.hpp"
+#include "synod/base/detail/abi.hpp"
+#include "synod/base/detail/ids.hpp"
 #include "synod/base/result.hpp"
+#include "synod/consensus/detail/log_protocol.hpp"
 #include "synod/consensus/log.hpp"
-#include "synod/consensus/log_protocol.hpp"
 #include "synod/consensus/payload.hpp"
-#include "synod/machine/session_nodes.hpp"
+#include "synod/machine/detail/session_nodes.hpp"
 #include "synod/quorum/membership.hpp"
 #include "synod/raft/core.hpp"
-#include "synod/service/any_log.hpp"
+#include "synod/service/detail/any_log.hpp"
 #include "synod/service/detail/divergence_note.hpp"
+#include "synod/service/detail/era_options.hpp"
 #include "synod/service/detail/forced_entries.hpp"
+#include "synod/service/detail/raft_on_any_log.hpp"
 #include "synod/service/detail/recovery_notes.hpp"
-#include "synod/service/era_options.hpp"
-#include "synod/service/raft_on_any_log.hpp"
 
 namespace synod::inline SYNOD_ABI {
 
@@ -50,14 +49,12 @@ inline error force_alone(any_log& log, basic_recovered_log<largest_group_size> c
   // First, so that an interrupted recovery cannot leave a single node without them.
   log.put_note(former_nodes_note, known_nodes(log));
   log.put_note(awaits_peers_note, never_served);
-  if (SYNOD_MUTANT(recovery_begins_no_era, true, false)) {
-    entries.begin_era(*floor);
-    note_era(log, *floor);
-  }
+  entries.begin_era(*floor);
+  note_era(log, *floor);
 
   wide_membership alone;
   alone.add_voter(self);
-  entries.set_members(SYNOD_MUTANT(OM07, alone, last.at.index > held.commit ? last.who : alone));
+  entries.set_members(alone);
 
   std::string const list = std::to_string(self.value) + "=" + std::string(address);
   entries.add_command(machine::session_nodes{std::as_bytes(std::span{list})});
@@ -74,7 +71,6 @@ inline error force_alone(any_log& log, basic_recovered_log<largest_group_size> c
   std::string const history = log.note(history_note).value_or("");
   std::uint64_t former_id = 0;
   (void)std::from_chars(history.data(), history.data() + history.size(), former_id);
-  if (SYNOD_MUTANT(recovery_forgets_its_lineage, false, true)) former_id = entropy;
   log.put_note(history_note, std::to_string(successor_id(former_id, entropy)));
   return log.sync();
 }

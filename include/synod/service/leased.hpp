@@ -7,9 +7,9 @@
 #include <memory>
 #include <utility>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/service/detail/enrollment.hpp"
-#include "synod/service/lease.hpp"
+#include "synod/service/detail/lease.hpp"
 
 namespace synod::inline SYNOD_ABI {
 

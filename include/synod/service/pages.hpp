@@ -12,7 +12,7 @@
 #include <utility>
 #include <vector>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/machine/page.hpp"
 #include "synod/service/detail/channel.hpp"
 

@@ -6,7 +6,7 @@
 
 #include <range/v3/range/concepts.hpp>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 
 namespace synod::inline SYNOD_ABI {
 

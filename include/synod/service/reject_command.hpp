@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSL-1.0
-// The way out of a command that stops every node (docs/poison-commands.md).
+// The way out of a command that stops every node (docs/data-safety.md).
 #pragma once
 
 #include "synod/base/detail/suspend_macros.inc"
@@ -10,9 +10,9 @@
 #include <string_view>
 #include <vector>
 
-#include "synod/base/abi.hpp"
-#include "synod/base/error.hpp"
-#include "synod/service/any_log.hpp"
+#include "synod/base/detail/abi.hpp"
+#include "synod/base/detail/error.hpp"
+#include "synod/service/detail/any_log.hpp"
 #include "synod/service/detail/rejected_commands.hpp"
 
 namespace synod::inline SYNOD_ABI {

@@ -2,6 +2,8 @@
 // A replicated machine as its callers see it: all that a unit needs which only calls.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <concepts>
 #include <cstddef>
 #include <cstdint>
@@ -10,14 +12,14 @@
 #include <type_traits>
 #include <utility>
 
-#include "synod/base/abi.hpp"
-#include "synod/base/any_duration.hpp"
-#include "synod/base/contract.hpp"
-#include "synod/base/ids.hpp"
+#include "synod/base/detail/abi.hpp"
+#include "synod/base/detail/any_duration.hpp"
+#include "synod/base/detail/contract.hpp"
+#include "synod/base/detail/ids.hpp"
+#include "synod/base/detail/time.hpp"
 #include "synod/base/reply.hpp"
-#include "synod/base/time.hpp"
 #include "synod/machine/calls.hpp"
-#include "synod/service/call_target.hpp"
+#include "synod/service/detail/call_target.hpp"
 
 // On the overload for a temporary of what keeps a reference to a service, a client or a cluster.
 #define SYNOD_NAME_THE_CLIENT                                                               \
@@ -152,8 +154,8 @@ class replicated {
   }
 
   /// The same machine, whose calls may take so long instead of the `call_timeout`: where an answer
-  /// is waited for (machine/blocking.hpp), or is wanted soon. With no time left (zero or less) a
-  /// call is not sent, and is `timed_out`.
+  /// is waited for (machine/detail/blocking.hpp), or is wanted soon. With no time left (zero or
+  /// less) a call is not sent, and is `timed_out`.
   ///
   ///     auto const next = jobs.within(std::chrono::minutes(10)).call(next_job{});
   replicated_within<Machine> within(clamped_duration timeout) const& {
@@ -313,3 +315,5 @@ class ordered final : public detail::replicated_view<Machine> {
 };
 
 }  // namespace synod::inline SYNOD_ABI
+
+#include "synod/base/detail/restore_macros.inc"

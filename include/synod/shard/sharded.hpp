@@ -20,13 +20,13 @@
 #include <variant>
 #include <vector>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/runtime/shard/base/call_keys.hpp"
 #include "synod/runtime/shard/calls/shard_limits.hpp"
 #include "synod/runtime/shard/calls/shard_target.hpp"
 #include "synod/runtime/shard/transactions/typed_participants.hpp"
-#include "synod/service/operation.hpp"
-#include "synod/shard/shard_admin.hpp"
+#include "synod/service/detail/operation.hpp"
+#include "synod/shard/detail/shard_admin.hpp"
 #include "synod/shard/transaction.hpp"
 
 namespace synod::inline SYNOD_ABI {
@@ -297,7 +297,7 @@ class sharded : public shard_admin {
   template <class T, class Take>
   static auto decoding(detail::completion<T> then, Take const& take) {
     return [done = std::move(then), take](reply<runtime::sharding::responses> results) {
-      if (!results) return done(results.status());
+      if (!results) return done({results.status(), results.rejected_by()});
       decoder from{*std::move(results)};
       done(from.checked(take(from)));
     };

@@ -10,7 +10,7 @@
 #include <string>
 #include <utility>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/coordination/store.hpp"
 #include "synod/runtime/shard/base/call_keys.hpp"
 #include "synod/runtime/shard/store/store_transaction.hpp"

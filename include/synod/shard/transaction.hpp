@@ -7,9 +7,9 @@
 #include <type_traits>
 #include <utility>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/runtime/shard/base/call_keys.hpp"
-#include "synod/service/transaction_types.hpp"
+#include "synod/service/detail/transaction_types.hpp"
 
 namespace synod::inline SYNOD_ABI {
 

@@ -18,8 +18,8 @@
 #include <utility>
 #include <vector>
 
-#include "synod/base/abi.hpp"
-#include "synod/base/random.hpp"
+#include "synod/base/detail/abi.hpp"
+#include "synod/base/detail/random.hpp"
 #include "synod/disk_machine.hpp"
 #include "synod/sim/detail/checked_database.hpp"
 #include "synod/sim/detail/disk_testing.hpp"

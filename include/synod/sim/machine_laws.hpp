@@ -13,12 +13,13 @@
 #include <variant>
 #include <vector>
 
-#include "synod/base/abi.hpp"
-#include "synod/base/random.hpp"
-#include "synod/base/text_stream.hpp"
+#include "synod/base/detail/abi.hpp"
+#include "synod/base/detail/random.hpp"
+#include "synod/base/detail/text_stream.hpp"
 #include "synod/machine/typed_machine.hpp"
 #include "synod/reflect/print.hpp"
-#include "synod/sim/caught_machine.hpp"
+#include "synod/runtime/shard/machine/transaction_hooks.hpp"
+#include "synod/sim/detail/caught_machine.hpp"
 
 namespace synod::inline SYNOD_ABI {
 
@@ -46,11 +47,13 @@ result<T> through_bytes(T const& value) {
   return decode_open<T>(bytes);
 }
 
-/// Three machines that take the same steps. The third is restored from a snapshot before each.
+/// Four machines that take the same steps. The third is restored from a snapshot before each. The
+/// fourth first prepares and aborts each command that can be part of a transaction.
 template <class Machine>
 class law_run {
  public:
-  explicit law_run(Machine const& initial) : one_{initial}, twin_{initial}, restored_{initial} {
+  explicit law_run(Machine const& initial)
+      : one_{initial}, twin_{initial}, restored_{initial}, aborted_{initial} {
     if constexpr (has_version<Machine>) in_.version = Machine::version;
     broken_law.clear();
   }
@@ -90,6 +93,7 @@ class law_run {
       step(ask);
       expect_equal("a query changes the state", before, one_.machine);
     } else {
+      if constexpr (runtime::sharding::transactional<Call, Machine>) prepare_and_abort(asked);
       step(ask);
     }
   }
@@ -97,6 +101,27 @@ class law_run {
  private:
   using caught = caught_machine<Machine>;
 
+  template <class Call>
+  void prepare_and_abort(Call const& call) {
+    namespace sharding = runtime::sharding;
+    has_aborted_ = true;
+    auto const vote_of = [&](Machine& machine) {
+      lease_scope const scope{machine};
+      if constexpr (has_leases<Machine> && names_lease<Call>) {
+        if (!in_.has_lease(call.lease)) return std::string{};
+      }
+      transaction const id{1, in_.index.value};
+      auto const vote = sharding::call_prepare(machine, in_, id, call);
+      if (vote.done()) sharding::call_hook<sharding::abort_hook>(machine, in_, id, call);
+      return std::string{name_of(vote.status())};
+    };
+    auto const run = [&] {
+      Machine untouched = one_.machine;
+      expect_equal("a vote shows a `prepare` that was rejected or aborted", vote_of(untouched),
+                   vote_of(aborted_.machine));
+    };
+    caught::template guard<void>(run, [] { return std::string{"`prepare` or `abort`"}; });
+  }
   template <class Call>
   auto answer_to(caught& m, Call const& asked) const {
     if constexpr (command_of<Call, Machine>) {
@@ -142,6 +167,7 @@ class law_run {
     auto const said = take(one_);
     auto const again = take(twin_);
     auto const after_snapshot = take(restored_);
+    auto const after_aborts = take(aborted_);
     if (!broken_law.empty())
       return fail(std::exchange(broken_law, {}) + ": " + to_text(one_.machine));
     expect_equal("the same calls give different responses", said, again);
@@ -151,6 +177,9 @@ class law_run {
         "container matters";
     expect_equal(lost, said, after_snapshot);
     expect_equal(lost, one_.machine, restored_.machine);
+    // The states may differ, as by an entry that has its default value again.
+    if (has_aborted_)
+      expect_equal("a response shows a `prepare` that was rejected or aborted", said, after_aborts);
     if (auto const heard = through_bytes(said); !heard) unreadable("an answer", heard.error());
   }
 
@@ -170,7 +199,8 @@ class law_run {
                     std::to_string(in_.now.ns / 1'000'000) + " ms: " + what + "\n";
   }
 
-  caught one_, twin_, restored_;
+  caught one_, twin_, restored_, aborted_;
+  bool has_aborted_ = false;
   context in_{{3}, {}, {}};  // behind the entries that opened the sessions
 };
 
@@ -181,6 +211,8 @@ class law_run {
 /// - a machine that is restored from a snapshot goes on like the one that was saved;
 /// - calls, answers and snapshots can be read back from their bytes;
 /// - a question changes nothing;
+/// - `abort` undoes `prepare`, and a `prepare` that rejects changes nothing, as far as responses
+/// show;
 /// - `expire` ends something when the deadline has come;
 /// - no exception leaves it.
 ///

@@ -2,23 +2,25 @@
 // What Raft brings to the simulator: how to look at a core and at its messages.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <cstddef>
 #include <cstdint>
 #include <optional>
 #include <string>
 #include <type_traits>
 
-#include "synod/base/abi.hpp"
-#include "synod/base/fixed_vector.hpp"
-#include "synod/base/ids.hpp"
-#include "synod/base/random.hpp"
-#include "synod/base/time.hpp"
+#include "synod/base/detail/abi.hpp"
+#include "synod/base/detail/fixed_vector.hpp"
+#include "synod/base/detail/ids.hpp"
+#include "synod/base/detail/random.hpp"
+#include "synod/base/detail/time.hpp"
 #include "synod/consensus/log.hpp"
 #include "synod/quorum/membership.hpp"
 #include "synod/raft/core.hpp"
 #include "synod/raft/hard_state.hpp"
-#include "synod/sim/replica_model.hpp"
-#include "synod/store/crashable.hpp"
+#include "synod/sim/detail/replica_model.hpp"
+#include "synod/store/detail/crashable.hpp"
 #include "synod/store/memory_log.hpp"
 
 namespace synod::inline SYNOD_ABI {
@@ -188,3 +190,5 @@ template <class Config, class Workload = detail::counter_workload<>,
 using raft_model = replica_model<raft_observer<Config, Log>, Workload>;
 
 }  // namespace synod::inline SYNOD_ABI
+
+#include "synod/base/detail/restore_macros.inc"

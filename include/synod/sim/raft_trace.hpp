@@ -26,19 +26,19 @@
 #include <variant>
 #include <vector>
 
-#include "synod/base/abi.hpp"
-#include "synod/base/ids.hpp"
+#include "synod/base/detail/abi.hpp"
+#include "synod/base/detail/ids.hpp"
+#include "synod/base/detail/time.hpp"
 #include "synod/base/result.hpp"
-#include "synod/base/time.hpp"
+#include "synod/consensus/detail/log_protocol.hpp"
+#include "synod/consensus/detail/sealed.hpp"
 #include "synod/consensus/log.hpp"
-#include "synod/consensus/log_protocol.hpp"
-#include "synod/consensus/sealed.hpp"
 #include "synod/raft/core.hpp"
 #include "synod/raft/description.hpp"
 #include "synod/reflect/decode.hpp"
 #include "synod/reflect/encode.hpp"
 #include "synod/reflect/print.hpp"
-#include "synod/replica/description.hpp"
+#include "synod/replica/detail/description.hpp"
 #include "synod/runtime/plain/wide_log.hpp"
 #include "synod/sim/detail/trace_records.hpp"
 

@@ -12,7 +12,7 @@
 #include <string_view>
 #include <utility>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/disk_machine.hpp"
 #include "synod/sim/detail/disk_testing.hpp"
 #include "synod/sim/detail/service_cluster.hpp"

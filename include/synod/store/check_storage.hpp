@@ -7,11 +7,11 @@
 #include <concepts>
 #include <utility>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
+#include "synod/store/detail/storage_check_options.hpp"
 #include "synod/store/detail/storage_checker.hpp"
+#include "synod/store/detail/storage_report.hpp"
 #include "synod/store/detail/store_under_test.hpp"
-#include "synod/store/storage_check_options.hpp"
-#include "synod/store/storage_report.hpp"
 
 namespace synod::inline SYNOD_ABI {
 

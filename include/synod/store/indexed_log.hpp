@@ -14,10 +14,10 @@
 #include <utility>
 #include <vector>
 
-#include "synod/base/abi.hpp"
-#include "synod/base/contract.hpp"
+#include "synod/base/detail/abi.hpp"
+#include "synod/base/detail/contract.hpp"
 #include "synod/base/result.hpp"
-#include "synod/consensus/durability.hpp"
+#include "synod/consensus/detail/durability.hpp"
 #include "synod/consensus/payload.hpp"
 #include "synod/store/detail/indexed_records.hpp"
 #include "synod/store/log_outline.hpp"

@@ -2,9 +2,11 @@
 // The index that a store on disk keeps in memory: runs, sizes and configurations, but no bytes.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <cstddef>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/store/detail/entry_sizes.hpp"
 #include "synod/store/log_table.hpp"
 
@@ -16,3 +18,5 @@ using basic_log_outline = basic_log_table<N, detail::entry_sizes>;
 using log_outline = basic_log_outline<max_group_size>;
 
 }  // namespace synod::inline SYNOD_ABI
+
+#include "synod/base/detail/restore_macros.inc"

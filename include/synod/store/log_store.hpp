@@ -8,13 +8,13 @@
 #include <optional>
 #include <span>
 
-#include "synod/base/abi.hpp"
-#include "synod/base/ids.hpp"
+#include "synod/base/detail/abi.hpp"
+#include "synod/base/detail/ids.hpp"
+#include "synod/base/detail/time.hpp"
 #include "synod/base/result.hpp"
-#include "synod/base/time.hpp"
-#include "synod/consensus/durability.hpp"
+#include "synod/consensus/detail/durability.hpp"
+#include "synod/consensus/detail/log_protocol.hpp"
 #include "synod/consensus/log.hpp"
-#include "synod/consensus/log_protocol.hpp"
 #include "synod/consensus/payload.hpp"
 #include "synod/quorum/membership.hpp"
 
@@ -43,7 +43,8 @@ constexpr error check_founders(membership const& who) noexcept {
 /// compaction. It gives nothing unless every one of them is there with this ballot, and nothing
 /// where they stand in several pieces: what `fits` gives stands in one, for any limit, as long as
 /// it is in the log. So whoever reads a run that may be long reads it as
-/// `one_piece` (consensus/log_protocol.hpp) after `one_piece`; a message carries what `fits` gave.
+/// `one_piece` (consensus/detail/log_protocol.hpp) after `one_piece`; a message carries what `fits`
+/// gave.
 template <class S>
 concept log_store =
     log_reader<S> && std::derived_from<S, completes_writes> &&

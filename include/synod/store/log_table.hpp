@@ -12,14 +12,14 @@
 #include <span>
 #include <vector>
 
-#include "synod/base/abi.hpp"
 #include "synod/base/compiler.hpp"
-#include "synod/base/contract.hpp"
-#include "synod/base/ids.hpp"
+#include "synod/base/detail/abi.hpp"
+#include "synod/base/detail/contract.hpp"
+#include "synod/base/detail/ids.hpp"
+#include "synod/consensus/detail/log_protocol.hpp"
 #include "synod/consensus/log.hpp"
-#include "synod/consensus/log_protocol.hpp"
 #include "synod/consensus/payload.hpp"
-#include "synod/store/entry_table.hpp"
+#include "synod/store/detail/entry_table.hpp"
 
 namespace synod::inline SYNOD_ABI {
 

@@ -12,17 +12,16 @@
 #include <utility>
 #include <vector>
 
-#include "synod/base/abi.hpp"
 #include "synod/base/compiler.hpp"
-#include "synod/base/contract.hpp"
-#include "synod/base/ids.hpp"
-#include "synod/base/mutant.hpp"
+#include "synod/base/detail/abi.hpp"
+#include "synod/base/detail/contract.hpp"
+#include "synod/base/detail/ids.hpp"
+#include "synod/base/detail/time.hpp"
 #include "synod/base/result.hpp"
-#include "synod/base/time.hpp"
-#include "synod/consensus/durability.hpp"
+#include "synod/consensus/detail/durability.hpp"
 #include "synod/consensus/log.hpp"
 #include "synod/consensus/payload.hpp"
-#include "synod/store/entry_table.hpp"
+#include "synod/store/detail/entry_table.hpp"
 #include "synod/store/log_store.hpp"
 #include "synod/store/log_table.hpp"
 #include "synod/store/snapshot_frame.hpp"
@@ -172,7 +171,7 @@ class sized_memory_log : public completes_writes {
   /// nobody can be brought up to date from before them.
   void compact(log_index upto) noexcept {
     log_index const covered = snapshot_ ? std::min(upto, snapshot_->at.index) : upto;
-    log_.compact(SYNOD_MUTANT(R24, covered, upto));
+    log_.compact(covered);
   }
 
   log_position base() const noexcept { return log_.base(); }

@@ -2,12 +2,14 @@
 // What a store asks of the bytes of a snapshot before it relies on them.
 #pragma once
 
+#include "synod/base/detail/suspend_macros.inc"
+
 #include <cstddef>
 #include <cstdint>
 #include <span>
 
-#include "synod/base/abi.hpp"
-#include "synod/base/contract.hpp"
+#include "synod/base/detail/abi.hpp"
+#include "synod/base/detail/contract.hpp"
 #include "synod/base/result.hpp"
 #include "synod/reflect/frame_bytes.hpp"
 
@@ -50,3 +52,5 @@ inline error check_snapshot(std::span<std::byte const> bytes) noexcept {
 }
 
 }  // namespace synod::inline SYNOD_ABI
+
+#include "synod/base/detail/restore_macros.inc"

@@ -10,11 +10,12 @@
 // the term. The one whose history it has taken over (currentEpoch) is that of its last entry: each
 // leader begins with an empty one (NEWLEADER), which follows that history, and is never there
 // without it.
+// Its names are public; its path is not.
 #pragma once
 
 #include <concepts>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/raft/core.hpp"
 #include "synod/zab/discovery.hpp"
 #include "synod/zab/with.hpp"

@@ -36,9 +36,8 @@
 #include <cstdint>
 #include <optional>
 
-#include "synod/base/abi.hpp"
-#include "synod/base/ids.hpp"
-#include "synod/base/mutant.hpp"
+#include "synod/base/detail/abi.hpp"
+#include "synod/base/detail/ids.hpp"
 #include "synod/consensus/log.hpp"
 #include "synod/quorum/tally.hpp"
 #include "synod/raft/message.hpp"
@@ -94,8 +93,7 @@ class basic_discovery {
 
   void on_pre_vote(auto& node, node_id from, auto const& vote) noexcept {
     auto& s = node.state;
-    if (!SYNOD_MUTANT(zab_ignores_the_veto, raft::counts_as_voter(node), s.is_voter()) ||
-        !votes_in(s.in_force.who, from))
+    if (!raft::counts_as_voter(node) || !votes_in(s.in_force.who, from))
       return answer_stranger(node, from, vote);
     if (s.role == role::leader) return;
     preference const theirs{vote.position, {vote.number}};
@@ -140,8 +138,8 @@ class basic_discovery {
     if (s.role != role::candidate || !answers_request(s, reply)) return;
     if (!votes_in(s.in_force.who, from)) return;  // what only an observer has is not committed
     log_position const history{{reply.number}, {reply.total}};
-    log_position const own = SYNOD_MUTANT(Z02, s.log.last(), mine_.history);
-    if (reply.yes && SYNOD_MUTANT(zab_follows_the_stale, is_more_recent(history, own), false)) {
+    log_position const own = s.log.last();
+    if (reply.yes && is_more_recent(history, own)) {
       if (!passes_over(s, from)) forget_leader(s, node.now);
       return;
     }
@@ -172,7 +170,7 @@ class basic_discovery {
   /// Nobody's vote is known, but the own one: for itself.
   void look(auto& node, std::uint64_t round) noexcept {
     auto const& s = node.state;
-    ballot const current_epoch = SYNOD_MUTANT(Z02, s.log.last().ballot, s.term);
+    ballot const current_epoch = s.log.last().ballot;
     bool const has_waited_in_vain = agreed_on_ != node_id{} && s.log.last().ballot < epoch_;
     std::uint64_t const awaited = bit_of(s, agreed_on_);
     passed_over_ = has_waited_in_vain ? passed_over_ | (failed_once_ & awaited) : 0;
@@ -187,7 +185,7 @@ class basic_discovery {
     return std::uint64_t{1} << s.in_force.who.place_of(member) % 64;
   }
   bool passes_over(auto const& s, node_id member) const noexcept {
-    return SYNOD_MUTANT(zab_awaits_the_unreachable, (passed_over_ & bit_of(s, member)) != 0, false);
+    return (passed_over_ & bit_of(s, member)) != 0;
   }
   bool prefers(auto const& s, preference const& theirs) const noexcept {
     return is_better(theirs, mine_) && !passes_over(s, theirs.leader);
@@ -219,7 +217,7 @@ class basic_discovery {
   static bool has_given_up(raft::state<System, N> const& s, node_id from,
                            auto const& vote) noexcept {
     bool const is_awaited = s.role == role::follower && !s.leader && s.vote == from;
-    return SYNOD_MUTANT(zab_waits_in_vain, is_awaited && vote.yes && vote.term > s.term, false);
+    return is_awaited && vote.yes && vote.term > s.term;
   }
 
   /// Where a quorum would follow the same node, that one begins a new epoch, and the others wait.
@@ -246,7 +244,7 @@ class basic_discovery {
   /// told.
   static void answer_stranger(auto& node, node_id from, auto const& vote) noexcept {
     if (is_more_recent(node.state.log.last(), vote.position)) return reject_vote(node, from, vote);
-    if (!vote.yes || SYNOD_MUTANT(zab_refuses_strangers, false, true)) return;
+    if (!vote.yes) return;
     node.send(from, node.needs_term(), message_type::pre_vote, [&](auto& same) {
       same.term = std::max(next(node.state.term), vote.position.ballot);
       same.position = vote.position;

@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: BSL-1.0
 // The options of a Zab core.
+// Its names are public; its path is not.
 #pragma once
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/raft/with.hpp"
 #include "synod/zab/discovery.hpp"
 

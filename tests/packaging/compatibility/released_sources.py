@@ -31,8 +31,6 @@ EXAMPLES = ("examples", "test_package")
 SEPARATE = tuple(f"examples/docs/{name}.cpp" for name in ("coordination", "recipes", "service", "sharding", "tls"))
 # Boost 1.74 does not detect clang's coroutines.
 COROUTINES = ("-DBOOST_ASIO_HAS_CO_AWAIT=1", "-DBOOST_ASIO_HAS_STD_COROUTINE=1")
-# Headers that protoc writes, and their sources.
-GENERATED = {Path(name): Path("examples/grpc/bank.proto") for name in ("bank.pb.h", "bank.grpc.pb.h")}
 LAUNCHER = ["ccache"] if shutil.which("ccache") and "ccache" not in os.environ.get("CXX", "") else []
 
 
@@ -93,25 +91,6 @@ def write_grpc_headers(tree: Path) -> None:
     subprocess.run(["protoc", *outputs, "bank.proto"], cwd=tree / "examples/grpc", check=True)
 
 
-def inputs_of(tree: Path, example: str) -> set[Path]:
-    """The file and all that it includes from the release. The library's headers are today's."""
-    found: set[Path] = set()
-    pending = [tree / example]
-    while pending:
-        file = pending.pop().resolve()
-        if file in found or not file.is_file() or not file.is_relative_to(tree):
-            continue
-        found.add(file)
-        for name in re.findall(r'(?m)^\s*#\s*include\s*["<](.+?)[">]', file.read_text(encoding="utf-8")):
-            pending += [file.parent / name, tree / name]
-    return {file.relative_to(tree) for file in found}
-
-
-def differs_from_today(tree: Path, example: str) -> bool:
-    paths = (GENERATED.get(path, path) for path in inputs_of(tree, example))
-    return not all((ROOT / path).is_file() and (ROOT / path).read_bytes() == (tree / path).read_bytes() for path in paths)
-
-
 def compiles(tree: Path, example: str) -> bool:
     started = time.monotonic()
     command = [*LAUNCHER, *shlex.split(os.environ.get("CXX") or "c++"), "-std=c++20", "-w", "-I../current", "-I."]
@@ -132,7 +111,7 @@ def parallel_level() -> int:
     return int(text)
 
 
-def check_release(scratch: Path, only: str, changed: bool) -> list[bool]:
+def check_release(scratch: Path, only: str) -> list[bool]:
     (scratch / "current").symlink_to(ROOT / "include")  # a relative path lets clones share ccache's results
     tree = scratch / LAST_RELEASE
     extract(tree)
@@ -142,9 +121,6 @@ def check_release(scratch: Path, only: str, changed: bool) -> list[bool]:
     examples = [name for file in example_files(tree, "*.cpp") if only in (name := str(file.relative_to(tree)))]
     if not examples:
         raise SetupError(f"no example matches '{only}'")
-    if changed:
-        count, examples = len(examples), [each for each in examples if differs_from_today(tree, each)]
-        print(f"{len(examples)} of the {count} examples of {LAST_RELEASE} differ from today's", flush=True)
     with ThreadPoolExecutor(parallel_level()) as pool:
         return results + list(pool.map(partial(compiles, tree), examples))
 
@@ -152,11 +128,10 @@ def check_release(scratch: Path, only: str, changed: bool) -> list[bool]:
 def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("only", nargs="?", default="", help="compile only the examples whose path contains this")
-    parser.add_argument("--changed", action="store_true", help="skip those that equal today's, which the build compiles")
     options = parser.parse_args()
     try:
         with tempfile.TemporaryDirectory(prefix="synod-release-") as scratch:
-            results = check_release(Path(scratch).resolve(), options.only, options.changed)
+            results = check_release(Path(scratch).resolve(), options.only)
     except (SetupError, OSError, subprocess.CalledProcessError, tomllib.TOMLDecodeError) as error:
         print(f"released_sources: {error}", file=sys.stderr)
         return 2

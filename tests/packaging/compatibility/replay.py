@@ -13,7 +13,7 @@ from pathlib import Path
 from payment_cluster import POISON_REPORT, PaymentCluster, ProcessCase, ask
 from release_build import unpack
 
-MISMATCH = r"member 2 of call 0 \(.*pay<.*\) is uint32 here, but int32 in the cluster"
+MISMATCH = r"member fee of call 0 \(.*pay<.*\) is uint32 here, but int32 in the cluster"
 
 
 class Plain(ProcessCase):

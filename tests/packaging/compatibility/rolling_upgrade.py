@@ -22,7 +22,7 @@ WRITES_PER_STEP = 50
 
 
 def protocol_of(tree):
-    header = (tree / "include/synod/base/protocol_version.hpp").read_text()
+    header = next((tree / "include").rglob("protocol_version.hpp")).read_text()
     return int(re.search(r" protocol_version = (\d+);", header)[1])
 
 

@@ -4,6 +4,7 @@
 
 #include <chrono>
 #include <cstddef>
+#include <cstdint>
 #include <fstream>
 #include <functional>
 #include <span>
@@ -38,6 +39,27 @@ class transcript {
         steps.back().frame += static_cast<char>(std::stoi(hex.substr(at, 2), nullptr, 16));
     }
     REQUIRE((steps.size() >= 2));
+  }
+
+  /// Names make today's hash of the schemas differ from the recorded one, so that the two sides
+  /// would exchange their schemas. No transcript has that; `./dev compatibility upgrade` does.
+  void replace_schema_hash(std::uint64_t today) {
+    std::string const hello = frame_summary::of(steps[0].frame, release_, kind_, side::dialer);
+    std::size_t const field = hello.find("schemas=");
+    std::uint64_t const recorded =
+        field != std::string::npos ? std::stoull(hello.substr(field + 8)) : 0;
+    if (recorded == 0) return;
+    auto const bytes_of = [](std::uint64_t hash) {
+      std::string bytes;
+      for (int shift = 0; shift < 64; shift += 8) bytes += static_cast<char>(hash >> shift);
+      return bytes;
+    };
+    for (step& each : steps) {
+      std::size_t const at = each.frame.find(bytes_of(recorded));
+      if (at == std::string::npos) continue;
+      each.frame.replace(at, sizeof today, bytes_of(today));
+      seal(each.frame);
+    }
   }
 
   /// Sends the frames of the side that is not `tested`, each after the frames that it followed when

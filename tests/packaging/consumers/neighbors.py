@@ -13,7 +13,7 @@ from pathlib import Path
 INCLUDE = Path(__file__).resolve().parents[3] / "include"
 COMPILER = [*shlex.split(os.environ.get("CXX") or "c++"), *shlex.split(os.environ.get("CXXFLAGS", "")),
             "-std=c++20", f"-I{INCLUDE}", "-Wall", "-Wextra", "-Werror"]
-OURS = '#include "synod/hash/xxh3.hpp"\n'
+OURS = '#include "synod/hash/detail/xxh3.hpp"\n'
 MODES = ["", "#define XXH_STATIC_LINKING_ONLY\n", "#define XXH_INLINE_ALL\n",
          "#define XXH_STATIC_LINKING_ONLY\n#define XXH_IMPLEMENTATION\n#define XXH_NAMESPACE mine_\n"]
 
@@ -48,20 +48,28 @@ class Neighbors(unittest.TestCase):
                     self.output_of(both + main, "-lxxhash")
 
     def test_macros_reach_no_header(self):
-        """Whichever header comes first: each one that has such a name, or includes a library with it, suspends it."""
+        """After the macros of windows.h, Qt and others, each public header gives the same code, and keeps them."""
         names = re.findall(r"#undef (\w+)", (INCLUDE / "synod/base/detail/suspend_macros.inc").read_text())
-        calls = {"min", "max", "check", "require", "verify"}
-        used = "|".join(rf"\b{name}\s*\(" if name in calls else rf"\b{name}\b" for name in names)
-        standard = ("algorithm|chrono|cmath|condition_variable|deque|filesystem|fstream|functional|future|iomanip|iterator|"
-                    "limits|memory|mutex|numeric|queue|random|ranges|sstream|stop_token|thread|unordered_map|vector")
-        libraries = f"#include <(boost/|range/|rocksdb/|grpc|google/|nlohmann/|({standard})>)"
-        exposed = []
-        for header in sorted(INCLUDE.rglob("*.[hi]pp")):
-            text = header.read_text()
-            code = re.sub(r'"(\\.|[^"\\\n])*"|//.*', "", text)
-            if "suspend_macros.inc" not in text and re.search(f"{used}|{libraries}", code):
-                exposed.append(str(header.relative_to(INCLUDE)))
-        self.assertEqual(exposed, [])
+        self.assertLessEqual({"min", "max", "emit", "signals", "slots", "Bool", "Status"}, set(names))
+        headers = sorted(set(re.findall(r"synod/[\w/]+\.hpp", (INCLUDE.parent / "docs/headers.md").read_text())))
+        self.assertGreater(len(headers), 150)
+        hostile = "".join(f"#define {name} expanded_{name}\n" for name in names)
+        with tempfile.TemporaryDirectory() as empty:  # other libraries are left out, which makes it fast
+            for name in {name for file in INCLUDE.rglob("*.*") for name in re.findall(r"#include <(.+?)>", file.read_text())}:
+                Path(empty, name).parent.mkdir(parents=True, exist_ok=True)
+                Path(empty, name).write_text(f"library {' '.join(names)}\n")
+            Path(empty, "xxhash.h").write_text("#define XXH_VERSION_NUMBER 803\n")
+            for header in headers:
+                with self.subTest(header):
+                    code = subprocess.run([*COMPILER, f"-I{empty}", "-w", "-E", "-P", "-xc++", "-"], capture_output=True, text=True,
+                                          input=f'{hostile}#include "{header}"\n{" ".join(names)}\n', check=False).stdout
+                    self.assertEqual(re.findall(r"expanded_(\w+)", code), names)
+
+    def test_no_header_uses_a_macro_that_stays(self):
+        macros = r"\b(near|far|small|hyper|interface|pascal|IN|OUT|OPTIONAL|ERROR|DELETE|forever|foreach|None|True|False|Success)\b"
+        code = {file.name: re.sub(r'R"(\w*)\(.*?\)\1"|"(\\.|[^"\\\n])*"|//[^\n]*', "", file.read_text(), flags=re.DOTALL)
+                for file in INCLUDE.rglob("*.[hi][pn][pc]")}
+        self.assertEqual({name: found[0] for name, text in code.items() if (found := re.search(macros, text))}, {})
 
     def test_after_xlib_term_and_min_max(self):
         headers = ["ring/holder", "ring/typed_ring", "quorum", "raft", "balance", "resilience", "replica", "machine"]
@@ -92,7 +100,7 @@ class Neighbors(unittest.TestCase):
 
     def test_fmt_leaves_foreign_types_alone(self):
         said = self.output_of("""#include "synod/fmt.hpp"
-            #include "synod/base/ids.hpp"
+            #include "synod/quorum.hpp"
             namespace app {
             enum class level { high = 255 };
             inline int format_as(level one) { return static_cast<int>(one); }

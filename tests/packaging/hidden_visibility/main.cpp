@@ -2,8 +2,8 @@
 // A program and its shared library have one contract handler, and one context of a command.
 #include <cstdlib>
 
-#include "synod/base/contract.hpp"
-#include "synod/machine/context.hpp"
+#include "synod/base/detail/contract.hpp"
+#include "synod/machine/detail/context.hpp"
 
 bool has_lease();
 void violate_a_contract();

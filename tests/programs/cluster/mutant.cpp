@@ -2,7 +2,7 @@
 // Makes a server of one that follows a known wrong rule: the one that SYNOD_MUTANT names.
 #include <cstdlib>
 
-#include "synod/base/mutant.hpp"
+#include "tests/mutants/mutant.hpp"
 
 namespace {
 

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: BSL-1.0
-"""docs/access.md on the real programs. Addresses beyond loopback exist only in a namespace of the test's own."""
+"""docs/security.md on the real programs. Addresses beyond loopback exist only in a namespace of the test's own."""
 
 import fcntl
 import http.client
@@ -184,7 +184,8 @@ class Listeners(AccessTest):
         self.assertIn("--trusted-network", proxy.stderr)
 
     def test_the_table_on_a_network(self):
-        self.assertEqual(len(re.findall(r"(?m)^\| .* \| .* \| .* \| .* \|$", (ROOT / "docs/access.md").read_text())), 2 + 7,
+        listeners = (ROOT / "docs/security.md").read_text().split("\n## Listeners\n")[1].split("\n## ")[0]
+        self.assertEqual(len(re.findall(r"(?m)^\| .* \| .* \| .* \| .* \|$", listeners)), 2 + 7,
                          "each row of the table needs its checks here")
         isolated = ["unshare", "--map-root-user", "--net", "sh", "-c"]
         if subprocess.run([*isolated, "ip link set lo up"], capture_output=True, check=False).returncode != 0:

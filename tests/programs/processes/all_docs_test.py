@@ -67,7 +67,8 @@ class Docs(ToolCase):
         for page in [ROOT / "README.md", *sorted((ROOT / "docs").rglob("*.md"))]:
             if page.name == "backups.md":  # needs a server: server_backup_test.py runs it
                 continue
-            commands = list(commands_in(page.read_text(encoding="utf-8")))
+            # So does a restore: coordinator_operations_test.py runs that.
+            commands = [each for each in commands_in(page.read_text(encoding="utf-8")) if " restore " not in each[0]]
             if not any(CALLS_TOOL.search(command) for command, _ in commands):
                 continue
             folder = self.folder / page.relative_to(ROOT)

@@ -3,6 +3,7 @@
 
 import re
 import subprocess
+import sys
 
 from etcd_fixture import EtcdTest
 from server_support import PROGRAM, ROOT
@@ -45,21 +46,29 @@ def without_comments(path):
 
 
 def option_structs():
-    for header in sorted(INCLUDE.rglob("*.hpp")):
-        if {"detail", "runtime"}.intersection(header.relative_to(INCLUDE).parts) and header.stem != "service_tuning":
-            continue
+    public = subprocess.check_output([sys.executable, "-B", ROOT / "scripts/lint_headers.py", "--reference"], text=True)
+    for header in sorted({ROOT / name for name in public.split()} | set(INCLUDE.glob("runtime/*/service_tuning.hpp"))):
         for indent, name, body in OPTION_STRUCT.findall(without_comments(header)):
             member = rf"^{indent}  {NOT_A_MEMBER}[\w:<>,*&() ]+?[ *](\w+)(?: =[^;]*|\{{[^;]*\}})?;"
             members = set(re.findall(member, body, re.MULTILINE))
-            scope = header.stem if indent else header.parent.name
+            scope = header.stem if indent else (header.parents[1] if header.parent.name == "detail" else header.parent).name
             if members and name not in INTERNAL:
                 yield f"{scope}::{name}" if name == "options" else name, members
 
 
+def section(name, anchor):
+    """A section of a page, with the options that it shares with other sections."""
+    parts = {part.splitlines()[0].lower().replace(" ", "-"): part for part in page(name).split("\n## ")}
+    return parts[anchor] + (parts["common-options"] if "(#common-options)" in parts[anchor] else "")
+
+
 def table_of(struct):
-    """Its table in options.md, or the guide that options.md names."""
-    found = re.search(rf"^\| `(?:\w+::)?{struct}` \| (?:\[.*\]\((.*)\.md\) \|$|Default.*(?:\n\|.*)+)", page("options"), re.MULTILINE)
-    return "" if not found else page(found[1]) if found[1] else found[0]
+    """Its table in options.md, or the guide or section that options.md names."""
+    link = r"\[.*\]\((.*)\.md(?:#(.*))?\) \|$"
+    found = re.search(rf"^\| `(?:\w+::)?{struct}` \| (?:{link}|Default.*(?:\n\|.*)+)", page("options"), re.MULTILINE)
+    if not found:
+        return ""
+    return section(found[1], found[2]) if found[2] else page(found[1]) if found[1] else found[0]
 
 
 class Reference(EtcdTest):

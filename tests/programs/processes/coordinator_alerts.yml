@@ -9,7 +9,10 @@ tests:
       - {series: 'synod_nodes{job="c", instance="a"}', values: 3x30}
       - {series: 'synod_leader{job="c", instance="a"}', values: 1x5 0 2x24}
       - {series: 'synod_committed_index{job="c", instance="a"}', values: 7x30}
-      - {series: 'synod_waiting_calls{job="c", instance="a"}', values: 4x30}
+      - {series: 'synod_uncommitted_entries{job="c", instance="a"}', values: 0x30}
+      - {series: 'synod_committed_index{job="c", instance="busy"}', values: 0+9x30}
+      - {series: 'synod_uncommitted_entries{job="c", instance="busy"}', values: 4x30}
+      - {series: 'synod_ready{job="c", instance="a"}', values: 1x3 0 0 1x25}
       - {series: 'synod_over_quota{job="c", instance="a"}', values: 0x30}
       - {series: 'synod_state_bytes{job="c", instance="a"}', values: 90x30}
       - {series: 'synod_quota_bytes{job="c", instance="a"}', values: 0x30}
@@ -110,11 +113,13 @@ tests:
     input_series:
       - {series: 'synod_leader{job="c", instance="a"}', values: 0x20}
       - {series: 'synod_committed_index{job="c", instance="a"}', values: 7x20}
-      - {series: 'synod_waiting_calls{job="c", instance="a"}', values: 0+5x20}
+      - {series: 'synod_uncommitted_entries{job="c", instance="a"}', values: 2x20}
+      - {series: 'synod_ready{job="c", instance="a"}', values: 0x20}
       - {series: 'synod_state_diverged_index{job="c", instance="a"}', values: 5x20}
       - {series: 'synod_disk_full{job="c", instance="a"}', values: 1x20}
       - {series: 'synod_over_quota{job="c", instance="a"}', values: 1x20}
       - {series: 'synod_log_full{job="c", instance="a"}', values: 1x20}
+      - {series: 'synod_sealed{job="c", instance="a"}', values: 1x20}
       - {series: 'synod_snapshots_failed_total{job="c", instance="a"}', values: 0+1x20}
       - {series: 'synod_certificate_expiry_timestamp_seconds{job="c", instance="a"}', values: 86400x20}
       - {series: 'synod_permissions_last_reload_successful{job="c", instance="a"}', values: 0x20}
@@ -126,7 +131,9 @@ tests:
         exp_samples:
           - {labels: 'ALERTS{alertname="SynodNoLeader", alertstate="firing", severity="critical", job="c", instance="a"}', value: 1}
           - {labels: 'ALERTS{alertname="SynodWritesStalled", alertstate="firing", severity="critical", job="c", instance="a"}', value: 1}
+          - {labels: 'ALERTS{alertname="SynodNotReady", alertstate="firing", severity="warning", job="c", instance="a"}', value: 1}
           - {labels: 'ALERTS{alertname="SynodReplicasDiverged", alertstate="firing", severity="critical", job="c", instance="a"}', value: 1}
+          - {labels: 'ALERTS{alertname="SynodSealed", alertstate="firing", severity="critical", job="c"}', value: 1}
           - {labels: 'ALERTS{alertname="SynodDiskFull", alertstate="firing", severity="critical", job="c"}', value: 1}
           - {labels: 'ALERTS{alertname="SynodOverQuota", alertstate="firing", severity="critical", job="c"}', value: 1}
           - {labels: 'ALERTS{alertname="SynodLogFull", alertstate="firing", severity="critical", job="c"}', value: 1}
@@ -142,6 +149,9 @@ tests:
       - {series: 'synod_groups_diverged{job="c", instance="a"}', values: 1x20}
       - {series: 'synod_shards_without_majority{job="c", instance="a"}', values: 2x20}
       - {series: 'synod_moves_blocked{job="c", instance="a"}', values: 1x20}
+      - {series: 'synod_shard_uncommitted_entries{job="c", instance="a", shard="1"}', values: 2x20}
+      - {series: 'synod_shard_applied_index{job="c", instance="a", shard="0"}', values: 0+9x20}
+      - {series: 'synod_shard_applied_index{job="c", instance="a", shard="1"}', values: 7x20}
     promql_expr_test:
       - expr: ALERTS{alertstate="firing"}
         eval_time: 20m
@@ -150,3 +160,43 @@ tests:
           - {labels: 'ALERTS{alertname="SynodReplicasDiverged", alertstate="firing", severity="critical", job="c", instance="a"}', value: 1}
           - {labels: 'ALERTS{alertname="SynodShardsWithoutMajority", alertstate="firing", severity="critical", job="c"}', value: 1}
           - {labels: 'ALERTS{alertname="SynodMovesBlocked", alertstate="firing", severity="warning", job="c"}', value: 1}
+          - {labels: 'ALERTS{alertname="SynodWritesStalled", alertstate="firing", severity="critical", job="c", instance="a"}', value: 1}
+  - name: a target label `node` does not hide the dead member
+    interval: 1m
+    input_series:
+      - {series: 'synod_node_down{job="c", instance="a", node="host-a", exported_node="3"}', values: 1x9}
+      - {series: 'synod_node_down{job="c", instance="b", node="host-b", exported_node="3"}', values: 1x9}
+    promql_expr_test:
+      - expr: ALERTS{alertstate="firing"}
+        eval_time: 4m
+        exp_samples:
+          - {labels: 'ALERTS{alertname="SynodMemberDown", alertstate="firing", severity="warning", job="c", node="3"}', value: 1}
+  - name: service discovery removes all targets of one cluster, and replaces that of another
+    interval: 1m
+    input_series:
+      - {series: 'synod_nodes{job="c", instance="a"}', values: 3 stale}
+      - {series: 'up{job="c", instance="a"}', values: 1 stale}
+      - {series: 'synod_nodes{job="moved", instance="old"}', values: 3 stale}
+      - {series: 'up{job="moved", instance="old"}', values: 1 stale}
+      - {series: 'up{job="moved", instance="new"}', values: _ 1x1500}
+    promql_expr_test:
+      - expr: ALERTS{alertstate="firing"}
+        eval_time: 5m
+        exp_samples:
+          - {labels: 'ALERTS{alertname="SynodClusterDown", alertstate="firing", severity="critical", job="c"}', value: 1}
+      - expr: ALERTS{alertstate="firing"}
+        eval_time: 25h
+        exp_samples: []
+  - name: the certificate of synod-etcd for its clients, beside a good one for its peers
+    interval: 1m
+    input_series:
+      - {series: 'synod_certificate_expiry_timestamp_seconds{job="c", instance="a"}', values: 9000000x20}
+      - {series: 'synod_certificates_last_reload_successful{job="c", instance="a"}', values: 1x20}
+      - {series: 'synod_client_certificate_expiry_timestamp_seconds{job="c", instance="a"}', values: 86400x20}
+      - {series: 'synod_client_certificates_last_reload_successful{job="c", instance="a"}', values: 0x20}
+    promql_expr_test:
+      - expr: ALERTS{alertstate="firing"}
+        eval_time: 20m
+        exp_samples:
+          - {labels: 'ALERTS{alertname="SynodCertificateExpires", alertstate="firing", severity="warning", job="c", instance="a"}', value: 1}
+          - {labels: 'ALERTS{alertname="SynodTlsFilesInvalid", alertstate="firing", severity="warning", job="c", instance="a"}', value: 1}

@@ -177,6 +177,12 @@ class Cluster(CoordinatorTest):
         self.ctl("limits", "set", "locks.max_waiters", 5)
         self.assertIn({"name": "locks.max_waiters", "value": 5}, [{"name": row["name"], "value": row["value"]} for row in self.json("limits")])
         self.assertEqual(self.json("status")["membership"], "settled")
+        for words in (("upgrade",), ("upgrade", "finalize")):
+            rows = [row for row in self.json(*words) if row["node"] in (1, 2)]
+            self.assertEqual([(row["version"] - row["in_force"], row["program"], row["upgrade"]) for row in rows], [(0, "current", "none")] * 2)
+            self.assertGreater(rows[0]["version"], 3)  # the queues alone have 3
+        nodes[2].kill()
+        eventually(lambda: [row["state"] for row in self.json("upgrade")] == ["up", "down", "up"])
 
     def test_bad_command_lines(self):
         for words in (("--timeout", "soon", "status"), ("--servers", "nowhere", "status"), ("store",), ("lock", "m"),

@@ -8,13 +8,13 @@ import subprocess
 from coordinator_support import BIN, CoordinatorTest
 from server_support import PATIENCE, ROOT, eventually
 
-RULES = re.findall(r"```text\n(.*?)```", (ROOT / "docs/permissions.md").read_text(), re.DOTALL)[0]
+RULES = re.findall(r"```text\n(.*?)```", (ROOT / "docs/security.md").read_text(), re.DOTALL)[0]
 
 
 class Permissions(CoordinatorTest):
     def setUp(self):
         super().setUp()
-        script = re.search(r"```sh\n(openssl req.*?)issue node-1", (ROOT / "docs/tls.md").read_text(), re.DOTALL)[1]
+        script = re.search(r"```sh\n(openssl req.*?)issue node-1", (ROOT / "docs/security.md").read_text(), re.DOTALL)[1]
         script += "issue node serverAuth,clientAuth DNS:node\nfor name in billing ops; do issue $name clientAuth DNS:$name; done"
         subprocess.run(["bash", "-e", "-c", script], cwd=self.folder, check=True, capture_output=True)
         self.file = self.folder / "rules"

@@ -237,4 +237,6 @@ class Alerts(StatusTest):
         exported |= self.scrape()
         named = set(re.findall(r"\bsynod_\w+", RULES.read_text()))
         self.assertGreater(len(named), 15)
-        self.assertEqual(named - exported, set())
+        of_etcd = {"synod_client_certificate_expiry_timestamp_seconds", "synod_client_certificates_last_reload_successful",
+                   "synod_client_authority_expiry_timestamp_seconds"}
+        self.assertEqual(named - exported, of_etcd)  # etcd_tls_test and all_alerts_test read those

@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: BSL-1.0
 """synod-etcd with etcd's flags and ETCD_* variables. Those for TLS are in etcd_tls_test."""
 
+import socket
 import subprocess
 
 from etcd_fixture import PROGRAM, EtcdTest, Member
@@ -85,12 +86,45 @@ class Flags(EtcdTest):
         self.assertIn("quota_backend_bytes 5242880\n", metrics.http("/metrics")[1])
         self.assertEqual(metrics.http("/v3/kv/range", "{}")[0], 404)
 
+    def test_limits_are_lowered_and_lists_may_end_in_a_comma(self) -> None:
+        node = self.member()
+        flags = etcd_flags(node, "solo", peer_urls("solo"))
+        for name in "initial-cluster", "listen-peer-urls", "listen-client-urls":
+            flags[name] = f"{flags[name]},"
+        flags |= {"max-request-bytes": 10 << 20, "max-txn-ops": 10000, "max-concurrent-streams": 2**32 - 1}
+        node.spawn_with(*as_words(flags), "--name=solo")
+        node.wait_for("ready:")
+        eventually(node.is_ready)
+        for name, maximum in ("request-bytes", 2000000), ("txn-ops", 4096), ("concurrent-streams", 1000000):
+            self.assertIn(f"--max-{name} is lowered to the maximum of {maximum}\n", node.log())
+        self.assertIn("header", node.put("key", "x" * 1_900_000))
+        self.assertIn("too large", node.put("key", "x" * 2_100_000)["message"])
+
+    def test_a_supervisor_is_notified(self) -> None:
+        for prefix in "", "@":
+            with self.subTest(prefix), socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM) as manager:
+                name = f"{prefix}{self.member().data}.notify"
+                manager.bind(name.replace("@", "\0", len(prefix)))
+                manager.settimeout(PATIENCE)
+                node = self.spawn_alone(NOTIFY_SOCKET=name)
+                self.assertEqual(manager.recv(100), b"READY=1")
+                self.assertEqual(node.http("/livez")[0], 200)
+                self.assertEqual(node.stop(), 0)
+                self.assertEqual(manager.recv(100), b"STOPPING=1")
+        for unusable in "/missing/socket", "/" + "x" * 200:
+            node = self.spawn_alone(NOTIFY_SOCKET=unusable)
+            node.wait_for("NOTIFY_SOCKET: ")
+            eventually(node.is_ready)
+
     def test_tuning_and_foreign_variables_only_warn(self) -> None:
         node = self.spawn_alone(
             "--max-wals",
             5,
             "--experimental-initial-corrupt-check",
             "--enable-v2=false",
+            "--bcrypt-cost=12",
+            "--discovery-fallback=exit",
+            "--listen-metrics-urls=",
             ETCD_PORT_2379_TCP="tcp://10.0.0.1:2379",
             ETCD_NAME="other",
         )
@@ -104,6 +138,7 @@ class Flags(EtcdTest):
             ("--discovery-srv=example.org", "--initial-cluster"),
             ("--quota-backend-bytes=8G", "number of bytes"),
             ("--name=twice", "given twice"),
+            ("--listen-metrics-urls=,", "the value is empty"),
             ("--no-such-flag", "--no-such-flag"),
         ):
             with self.subTest(flag):

@@ -83,6 +83,10 @@ class Maintenance(EtcdTest):
         eventually(lambda: metric(node, "etcd_server_leader_changes_seen_total") > changes)
         lost = f'etcd_network_peer_sent_failures_total{{To="{leader.id}"}}'
         eventually(lambda: metric(node, lost) > 0)
+        eventually(lambda: f'synod_node_down{{node="{leader.id}"}} 1\n' in node.http("/metrics")[1])
+        self.assertEqual(metric(node, "synod_nodes"), 3)
+        eventually(lambda: metric(node, "synod_ready") == 1)
         other.kill()
         self.assertIn("code", node.put("key", "lost"))
         self.assertEqual(metric(node, "etcd_server_proposals_failed_total"), 1)
+        eventually(lambda: metric(node, "synod_ready") == 0)

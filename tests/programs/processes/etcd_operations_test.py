@@ -24,7 +24,7 @@ class Operations(EtcdTest):
             ("--advertise-client-url", "http://"),
             ("--client-cert-auth", "true"),
             ("--cluster", "c" * 58),
-            ("--max-request-bytes", "3000000"),
+            ("--max-request-bytes", "3M"),
             (retention, "5m", "--auto-compaction-mode", "revision"),
             *((retention, text) for text in ("", "1d", "1h30", "-1", "4000000000")),
         ]:

@@ -2,11 +2,13 @@
 """TLS on synod-etcd's client port."""
 
 import contextlib
+import re
 import shutil
 import signal
 import socket
 import ssl
 import subprocess
+import time
 import unittest
 
 import etcd_http2 as h2
@@ -36,14 +38,14 @@ class Tls(EtcdTest):
         self.node.start()
         eventually(lambda: b" 200 " in self.get(self.dial(), "/readyz"))
 
-    def serve_with_variables(self, **files: str) -> None:
+    def serve_with_variables(self, *options: str, **files: str) -> None:
         for name in ("ca", "stranger", "node", "client"):
             self.issue(name, is_root=name in ("ca", "stranger"))
         self.node = node = self.member()
         files |= {"ETCD_CERT_FILE": "node.pem", "ETCD_KEY_FILE": "node.key"}
         words = ["--id", 1, "--peers", node.peers, "--data", node.data]
         paths = {name: self.folder / file for name, file in files.items()}
-        node.spawn_with(*words, "--listen", node.listen, **paths)
+        node.spawn_with(*words, "--listen", node.listen, *options, **paths)
         node.wait_for("ready:")
 
     def dial(
@@ -147,6 +149,14 @@ class Tls(EtcdTest):
         with socket.create_connection(("127.0.0.1", self.node.port), PATIENCE) as plain:
             self.assertEqual(self.get(plain)[:1], b"\x15")  # an alert
 
+    def test_tls_1_3_can_be_required(self) -> None:
+        for serve in self.serve, self.serve_with_variables:
+            with self.subTest(serve.__name__):
+                serve("--tls-min-version", "TLS1.3")
+                self.assertIn(b"etcdserver", self.get(self.dial(version=ssl.TLSVersion.TLSv1_3)))
+                with self.assertRaises(ssl.SSLError):
+                    self.get(self.dial(version=ssl.TLSVersion.TLSv1_2))
+
     def test_certificates_can_be_optional(self) -> None:
         self.serve("--client-cert-auth", "false")
         self.assertIn(b"etcdserver", self.get(self.dial("")))
@@ -164,6 +174,22 @@ class Tls(EtcdTest):
         self.node.process.send_signal(signal.SIGHUP)
         self.node.wait_for("reloaded the TLS files for clients")
         self.assertNotEqual(before.getpeercert(), self.dial("").getpeercert())
+
+    def metric(self, name: str) -> int:
+        found = re.search(rf"(?m)^synod_{name} (\d+)$", self.get(self.dial(), "/metrics").decode())
+        return int(found[1])
+
+    def test_the_client_port_has_the_metrics_of_every_certificate(self) -> None:
+        for serve, prefix in (self.serve, ""), (self.serve_with_variables, "client_"):
+            with self.subTest(prefix):
+                serve()
+                days = (self.metric(f"{prefix}certificate_expiry_timestamp_seconds") - time.time()) / 86400
+                self.assertAlmostEqual(days, 30, delta=1)
+                reloaded = f"{prefix}certificates_last_reload_successful"
+                self.assertEqual(self.metric(reloaded), 1)
+                (self.folder / "node.pem").write_text("-----BEGIN CERTIFICATE-----\n")
+                self.node.process.send_signal(signal.SIGHUP)
+                eventually(lambda name=reloaded: self.metric(name) == 0)
 
     def test_an_authority_makes_certificates_mandatory(self) -> None:
         self.serve_with_variables(ETCD_TRUSTED_CA_FILE="ca.pem")

@@ -76,7 +76,7 @@ class Backups(ServerTest):
         self.assertEqual(server.call("MGET", "in-snapshot", "in-log"), [b"1", b"2"])
 
     def test_the_documented_fencing_token_rises_after_a_restore(self) -> None:
-        script = re.search(r'eval "(.*?)"', (ROOT / "docs/server-transactions.md").read_text(), re.S)[1]
+        script = re.search(r'eval "(.*?)"', (ROOT / "docs/server.md").read_text(), re.S)[1]
         tokens = []
         for name in "ab":
             server, _ = self.restore(self.fixture(), name)

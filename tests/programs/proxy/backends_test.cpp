@@ -7,6 +7,7 @@
 #include "apps/proxy/backend_names.hpp"
 #include "tests/support/catch.hpp"
 #include "tests/support/eventually.hpp"
+#include "tests/support/name_service.hpp"
 
 TEST_CASE("a hanging backend lookup delays neither other names nor shutdown") {
   namespace px = synod_proxy;
@@ -14,19 +15,19 @@ TEST_CASE("a hanging backend lookup delays neither other names nor shutdown") {
   px::asio::io_context loop;
   px::proxy_options options;
   options.backends = {{"slow.test", 1}, {"fast.test", 1}};
-  auto const resolved = [](std::uint16_t port) {
-    return px::os::lookup_result{{}, {{px::asio::ip::address_v4::loopback(), port}}};
+  auto const resolved = [](std::uint16_t port) -> synod::test::name_service::answer {
+    return std::vector<synod::test::name_service::address>{{"127.0.0.1", port}};
   };
-  auto& look_up = px::asio::use_service<px::os::lookup_service>(loop).look_up;
-  look_up = [resolved](std::string const&, std::uint16_t) { return resolved(1); };
+  synod::test::name_service const service{
+      [resolved](std::string const&, std::uint16_t) { return resolved(1); }};
   px::backends pool{loop, options};
   px::backend_names names{pool, {}};
 
-  look_up = [resolved, released = release.get_future().share()](std::string const& host,
-                                                                std::uint16_t) {
-    if (host == "slow.test") released.wait();
-    return resolved(2);
-  };
+  synod::test::name_service::replace(
+      [resolved, released = release.get_future().share()](std::string const& host, std::uint16_t) {
+        if (host == "slow.test") released.wait();
+        return resolved(2);
+      });
   names.refresh();
   CHECK(synod::test::eventually([&] {
     loop.poll();

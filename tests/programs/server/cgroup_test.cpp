@@ -30,12 +30,19 @@ TEST_CASE("cgroup: the lowest memory limit of a group and its ancestors applies"
     CHECK(limit() == 5000);
     write("sys/fs/cgroup/pods/one/memory.max", "3000");
     CHECK(limit() == 3000);
+    write("sys/fs/cgroup/pods/memory.high", "2000");
+    CHECK(limit() == 2000);
   }
   SECTION("version 1") {
     write("proc/self/cgroup", "5:cpu,cpuacct:/other\n4:memory:/one\n0::/");
     write("sys/fs/cgroup/memory/other/memory.limit_in_bytes", "1");
     write("sys/fs/cgroup/memory/one/memory.limit_in_bytes", "8000000000");
     CHECK(limit() == 8'000'000'000);
+  }
+  SECTION("version 1, mounted together with another controller") {
+    write("proc/self/cgroup", "4:cpu,memory:/one");
+    write("sys/fs/cgroup/cpu,memory/one/memory.limit_in_bytes", "6000");
+    CHECK(limit() == 6000);
   }
   SECTION("a container that sees its own group as the root") {
     write("proc/self/cgroup", GENERATE(as<char const*>{}, "0::/", "0::/hidden/one"));

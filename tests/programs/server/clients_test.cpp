@@ -17,14 +17,14 @@
 #include <thread>
 #include <vector>
 
-#include "synod/machine/kv_commands.hpp"
-#include "synod/machine/session_commands.hpp"
-#include "synod/machine/session_nodes.hpp"
+#include "synod/machine/detail/kv_commands.hpp"
+#include "synod/machine/detail/session_commands.hpp"
+#include "synod/machine/detail/session_nodes.hpp"
 #include "synod/runtime/asio/loop_host.hpp"
 #include "synod/runtime/asio/node_runner.hpp"
-#include "synod/service/memory_disk.hpp"
+#include "synod/service/detail/memory_disk.hpp"
 #include "synod/tls.hpp"
-#include "synod/wire/peer_address.hpp"
+#include "synod/wire/detail/peer_address.hpp"
 #include "tests/runtime/tls/authority.hpp"
 #include "tests/support/catch.hpp"
 #include "tests/support/eventually.hpp"
@@ -118,6 +118,7 @@ class fake_node final : public synod::adapters::service_node {
   std::string program() const override { return {}; }
   synod::runtime::maybe_error const& failure() const override { return failure_; }
   std::string unready() const override { return {}; }
+  std::string prometheus_text() const override { return {}; }
   bool campaigns() const noexcept override { return false; }
   void hand_over(synod::node_id to) noexcept override {
     if (to.value != 0) successor = to;

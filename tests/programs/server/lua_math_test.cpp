@@ -7,7 +7,7 @@
 #include <cstdint>
 #include <limits>
 
-#include "synod/base/random.hpp"
+#include "synod/base/detail/random.hpp"
 #include "tests/support/catch.hpp"
 
 namespace {

@@ -7,7 +7,7 @@
 
 #include "apps/server/database.hpp"
 #include "apps/server/step_budget.hpp"
-#include "synod/hash/xxh3.hpp"
+#include "synod/hash/detail/xxh3.hpp"
 #include "tests/support/catch.hpp"
 
 namespace {
@@ -216,6 +216,47 @@ TEST_CASE("redis machine: the wall clock ignores jitter", "[server]") {
   CHECK(db.run({"pttl", "a"}) == ":9000");
   db.unix_ms = 2'000'000;
   CHECK(db.eval("return tonumber(redis.call('time')[1])") == ":2000");
+}
+
+TEST_CASE("redis machine: a date arrives by the calendar, and a TTL by replicated time",
+          "[server]") {
+  replica db;
+  auto const advance = [&] {
+    byte_list entry(64);
+    entry.resize(redis_machine::advance({}, entry));
+    db.state.apply({++db.index}, entry, {});
+  };
+  {
+    synod::detail::date_scope const before{{{}, 5'000'000}};
+    db.run({"set", "date", "1", "pxat", "5009000"});
+    db.run({"set", "moved", "1", "px", "100"});
+    db.run({"pexpireat", "moved", "5001000"});
+    db.run({"rename", "moved", "renamed"});
+    db.run({"set", "ttl", "1", "pxat", "5000500"});
+    db.run({"pexpire", "ttl", "9000"});
+    db.run({"set", "past", "1", "pxat", "5000000"});
+    CHECK(db.state.size() == 3);
+    CHECK(db.run({"pttl", "date"}) == ":9000");
+    CHECK(db.state.next_deadline() == synod::instant{} + synod::seconds(1));
+  }
+  db.state = db.state.restored(db.snapshot()).value();
+  {
+    synod::detail::date_scope const after_an_outage{{{}, 5'008'000}};
+    CHECK(db.run({"exists", "renamed"}) == ":0");
+    CHECK(db.run({"pexpiretime", "date"}) == ":5009000");
+  }
+  synod::detail::date_scope const later{{{}, 5'009'000}};
+  advance();
+  CHECK(db.state.size() == 1);
+  CHECK(db.run({"pttl", "ttl"}) == ":9000");
+}
+
+TEST_CASE("redis machine: a calendar that stands still in the future expires no new key",
+          "[server]") {
+  replica db;
+  synod::detail::date_scope const wrong{{{}, 9'000'000, true}};
+  db.run({"set", "a", "1", "pxat", "1009000"});
+  CHECK(db.run({"pttl", "a"}) == ":9000");
 }
 
 TEST_CASE("redis machine: snapshots are those of kv until the first batch", "[server]") {

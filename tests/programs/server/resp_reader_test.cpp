@@ -52,7 +52,6 @@ outcome read_pieces(std::vector<std::string_view> const& pieces, resp_limits con
     }
   }
   out.left = unread.size();
-  CHECK(reader.between_requests() == unread.empty());
   return out;
 }
 

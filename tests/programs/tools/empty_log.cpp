@@ -4,7 +4,7 @@
 #include <iostream>
 #include <string>
 
-#include "synod/adapters/files/data_log.hpp"
+#include "synod/adapters/files/detail/data_log.hpp"
 
 int main(int count, char** words) {
   if (count != 3) return 2;

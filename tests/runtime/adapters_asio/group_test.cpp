@@ -4,7 +4,7 @@
 #include <functional>
 #include <memory>
 
-#include "synod/machine/counter.hpp"
+#include "synod/machine/detail/counter.hpp"
 #include "synod/raft.hpp"
 #include "synod/raft/description.hpp"
 #include "synod/replica.hpp"

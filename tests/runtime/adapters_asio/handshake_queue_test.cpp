@@ -5,7 +5,7 @@
 #include <map>
 #include <memory>
 
-#include "synod/base/random.hpp"
+#include "synod/base/detail/random.hpp"
 #include "synod/runtime/wire/handshake_queue.hpp"
 #include "tests/support/catch.hpp"
 

@@ -4,9 +4,9 @@
 
 #include "synod/runtime/node/report_once.hpp"
 #include "synod/runtime/wire/redial_pause.hpp"
-#include "synod/wire/peer_address.hpp"
-#include "synod/wire/peer_hello.hpp"
-#include "synod/wire/peer_options.hpp"
+#include "synod/wire/detail/peer_address.hpp"
+#include "synod/wire/detail/peer_hello.hpp"
+#include "synod/wire/detail/peer_options.hpp"
 #include "tests/runtime/adapters_asio/peers.hpp"
 #include "tests/support/catch.hpp"
 

@@ -14,6 +14,7 @@
 #include "tests/runtime/adapters_asio/peers.hpp"
 #include "tests/support/catch.hpp"
 #include "tests/support/descriptor_limit.hpp"
+#include "tests/support/name_service.hpp"
 
 using namespace peers;
 namespace net = synod::runtime;
@@ -46,11 +47,16 @@ struct two_hosts {
   std::vector<peer_location> where = locations(2);
   std::vector<peer_location> by_name{where[0], {{2}, {"localhost", free_port()}}};
 
-  void resolve_to(std::vector<tcp::endpoint> const& endpoints) {
-    boost::asio::use_service<net::lookup_service>(io).look_up = [endpoints](std::string const& host,
-                                                                            std::uint16_t port) {
-      return host == "localhost" ? net::lookup_result{{}, endpoints} : net::look_up_now(host, port);
-    };
+  synod::test::name_service names{nullptr};
+
+  static void resolve_to(std::vector<tcp::endpoint> const& endpoints) {
+    std::vector<synod::test::name_service::address> addresses;
+    addresses.reserve(endpoints.size());
+    for (tcp::endpoint const& each : endpoints)
+      addresses.push_back({each.address().to_string(), each.port()});
+    synod::test::name_service::replace([addresses](std::string const& host, std::uint16_t) {
+      return host == "localhost" ? std::optional{addresses} : std::nullopt;
+    });
   }
   bool connects() {
     return until(io, [&] { return first.count("+2") != 0 && second.count("+1") != 0; });
@@ -124,12 +130,12 @@ TEST_CASE("a slow lookup delays neither other lookups nor shutdown") {
   std::promise<void> release;  // outlives the loop
   auto const started = std::make_shared<std::atomic<int>>(0);
   boost::asio::io_context io;
-  boost::asio::use_service<net::lookup_service>(io).look_up =
+  synod::test::name_service const names{
       [started, gate = release.get_future().share()](std::string const& host, std::uint16_t port) {
         ++*started;
         if (host == "slow") gate.wait();
-        return net::lookup_result{{}, {loopback(port)}};
-      };
+        return std::vector<synod::test::name_service::address>{{"127.0.0.1", port}};
+      }};
   int results = 0;
   auto const count = [&](net::lookup_result const&) { ++results; };
   net::name_lookup slow{io};

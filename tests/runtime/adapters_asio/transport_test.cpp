@@ -3,6 +3,7 @@
 
 #include "tests/runtime/adapters_asio/peers.hpp"
 #include "tests/support/catch.hpp"
+#include "tests/support/name_service.hpp"
 
 using namespace peers;
 
@@ -119,12 +120,11 @@ TEST_CASE("A port in use and a host that does not exist are told in words") {
   CHECK(again.wrong->find("this port is in use") != std::string::npos);
   CHECK(again.wrong->find(to_text(where[0].at)) != std::string::npos);
 
-  namespace net = synod::runtime;
-  boost::asio::use_service<net::lookup_service>(io).look_up = [](std::string const& host,
-                                                                 std::uint16_t port) {
-    if (host == "127.0.0.1") return net::look_up_now(host, port);
-    return net::lookup_result{net::lookup_error(EAI_NONAME, 0), {}};
-  };
+  synod::test::name_service const names{[](std::string const& host, std::uint16_t) {
+    synod::test::name_service::answer found;
+    if (host != "127.0.0.1") found.emplace();
+    return found;
+  }};
   asio_transport<note, ear> other(io, identity(3), where, ears[1], quick());
   auto const wrong = other.listen({"no-such-host.invalid", 7000});
   REQUIRE(wrong);

@@ -222,6 +222,10 @@ TEST_CASE("an instance feed drives a ring and a balancer") {
   co::live_ring const ring{feed.view()};
   feed.publish({{.address = "b:6379"}, {.address = "a:6379", .weight = 2}}).value();
   // end feed
+  auto const& kept = *feed.view().current();
+  feed.publish({{.address = "c:6379"}}).value();
+  CHECK(kept.instances.size() == 2);
+  feed.publish(kept.instances).value();
   CHECK(ring.current().value().size() == 2);
   auto const before = feed.view().current();
   CHECK(before->instances[0].address == "a:6379");

@@ -127,6 +127,18 @@ TEST_CASE("Consul's list is denied if the token may read none of it") {
   CHECK(co::registry{client, "partial"}.list().value().instances.size() == 1);
 }
 
+TEST_CASE("a TTL that Consul rejects ends the wait for a lock, with its reason") {
+  scripted_http server{[](scripted_http::request const& one) -> scripted_http::response {
+    if (remote::mentions(one.target, "/session/create"))
+      return {500, "Invalid Session TTL '10000000000', must be between [15s=24h0m0s]"};
+    return {404, "", "X-Consul-Index: 1\r\n"};
+  }};
+  synod::consul_client const client{{.endpoints = server.endpoint(), .events = {}}};
+  CHECK(synod::test::named(co::mutex{client, "job"}.lock({30s})).status() ==
+        call_status::invalid_ttl);
+  CHECK(remote::mentions(client.last_error(), "must be between [15s"));
+}
+
 TEST_CASE("stored format 1 of a counter on ZooKeeper and Consul") {
   remote::counter_record const record{-5, 7, true, {UINT64_MAX, 3}};
   CHECK(remote::format_counter(record) == "1 -5 7 1 18446744073709551615 3");

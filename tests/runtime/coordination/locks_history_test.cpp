@@ -270,7 +270,7 @@ void check_histories(std::uint64_t seeds) {
 
 TEST_CASE("locks: histories are exclusive, FIFO and linearizable",
           "[fence_admits_old_tokens][counter_forgets_previous]") {
-  check_histories(2);
+  check_histories(4);
 }
 TEST_CASE("locks: many histories", "[.search]") { check_histories(30); }
 

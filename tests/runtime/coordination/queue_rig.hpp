@@ -8,8 +8,8 @@
 #include <vector>
 
 #include "synod/coordination/queue_machine.hpp"
+#include "synod/reflect/detail/time_types.hpp"
 #include "synod/reflect/fingerprint.hpp"
-#include "synod/reflect/time_types.hpp"
 #include "tests/support/catch.hpp"
 
 namespace queue_rules_test {

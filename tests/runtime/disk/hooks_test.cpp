@@ -9,7 +9,7 @@
 
 #include "synod/adapters/files/restore.hpp"
 #include "synod/client.hpp"
-#include "synod/service/limits.hpp"
+#include "synod/service/detail/limits.hpp"
 #include "tests/runtime/disk/site.hpp"
 
 // NOLINTBEGIN(bugprone-chained-comparison): Catch2's assertions expand to one

@@ -1,9 +1,14 @@
 // SPDX-License-Identifier: BSL-1.0
 // Scripts for whole nodes in virtual time: imports, the order of outcomes, and the pace of scans.
+#include <algorithm>
+#include <array>
 #include <filesystem>
 #include <memory>
+#include <new>
 #include <optional>
+#include <stdexcept>
 #include <string>
+#include <vector>
 
 #include "synod/service/go_on_alone.hpp"
 #include "synod/sim/simulate_disk.hpp"
@@ -35,6 +40,8 @@ struct node final : reply_handler {
     service_options options{
         .id = id, .peers = peers, .joins = id != 1, .snapshot_entries = 5 + world.below(50)};
     options.open_log = [this](auto const&, auto&) { return any_log{log}; };
+    options.events = [this](std::string_view line) { events.emplace_back(line); };
+    options.memory_bytes = memory_bytes;
     process = std::make_unique<sim::plain_process>(
         computer, options, tuning, synod::detail::erase_type<Machine>(std::move(machine)));
   }
@@ -67,6 +74,8 @@ struct node final : reply_handler {
   std::shared_ptr<sim::node_disk> log = std::make_shared<sim::node_disk>(id, milliseconds(1));
   std::size_t done = 0;
   std::uint64_t orders = 0;
+  std::uint64_t memory_bytes = 0;
+  std::vector<std::string> events;
   std::unique_ptr<sim::plain_process> process;
 };
 
@@ -148,6 +157,77 @@ TEST_CASE("a query is woken by the command that the database runs next",
   REQUIRE(only.process->node().state().inner().disk()->drain().code == errc::ok);  // both at once
   in.world.run_for(seconds(2));
   CHECK(only.done == 4);
+}
+
+TEST_CASE("a failed read is logged, but not once for each query") {
+  struct damaged_store : file_store {
+    using file_store::file_store;
+    std::optional<std::string> query(example::get const&) const {
+      throw std::runtime_error("checksum mismatch");
+    }
+  };
+  lab in{1};
+  node only{in, 1};
+  only.start(damaged_store{only.database});
+  only.call(example::put{"a", ""}, seconds(3));
+  for (int i = 0; i < 20; ++i) only.call(example::get{"a"}, milliseconds(100));
+  CHECK(std::ranges::count(only.events, "the database failed in example::get: checksum mismatch") ==
+        1);
+  CHECK_FALSE(only.process->node().failure());
+}
+
+TEST_CASE("a database that runs out of memory does not blame the command") {
+  struct starved_store : file_store {
+    using file_store::apply;
+    using file_store::file_store;
+    void apply(example::erase const&) { throw std::bad_alloc{}; }
+  };
+  lab in{1};
+  node only{in, 1};
+  only.start(starved_store{only.database});
+  only.call(example::erase{"a"}, seconds(3));
+  REQUIRE(only.process->node().failure());
+  std::string const text = only.process->node().failure()->what();
+  CHECK(text.starts_with("the database ran out of memory in example::erase"));
+  CHECK(text.find("reject") == std::string::npos);
+}
+
+TEST_CASE("a follower whose database hangs holds a limited log, also behind a snapshot",
+          "[waiting_load_has_no_limit]") {
+  lab in{1};
+  std::array<node, 3> nodes{node{in, 1}, node{in, 2}, node{in, 3}};
+  std::uint64_t const memory_bytes = GENERATE(0U, 128U << 20);
+  service_tuning const tuning{.keep_entries = 0, .catch_up_bytes = 20'000};
+  for (node& one : nodes) {
+    one.memory_bytes = memory_bytes;
+    one.computer.background.log_weight = 1000;  // 16 MiB are 17 kB
+    one.start(file_store{one.database},
+              one.id == 1   ? "1=h:1"
+              : one.id == 2 ? "1=h:1,2=h:2"
+                            : "1=h:1,2=h:2,3=h:3",
+              tuning);
+    one.call(example::put{"a", ""}, seconds(10));
+  }
+  node& hung = nodes[2];
+  REQUIRE(hung.done == 1);
+  hung.crash();
+  for (int i = 0; i < 100; ++i)
+    nodes[0].call(example::put{"a", std::string(1000, 'x')}, milliseconds(100));
+  hung.start(file_store{hung.database}, "1=h:1,2=h:2,3=h:3", tuning);
+  hung.computer.background.database_stalls_until = in.world.now() + seconds(100);
+  in.world.run_for(seconds(memory_bytes == 0 ? 20 : 5));
+  std::uint64_t most = 0;
+  for (int i = 0; i < 300; ++i) {
+    nodes[0].call(example::put{"a", std::string(1000, 'x')}, milliseconds(100));
+    log_index const base = hung.log->base().index;
+    log_index const commit = hung.process->node().core().commit();
+    if (base < commit) most = std::max(most, hung.log->bytes_of(next(base), commit));
+  }
+  CHECK(hung.log->base().index > hung.process->node().current_metrics().applied);
+  CHECK(most < 40'000);
+  in.world.run_for(seconds(100));
+  hung.call(example::put{"a", "last"}, seconds(20));
+  CHECK(hung.done == 2);
 }
 
 TEST_CASE("scans are paced by their bytes", "[scans_cost_only_cpu]") {

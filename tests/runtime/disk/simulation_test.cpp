@@ -8,6 +8,7 @@
 #include <optional>
 #include <string>
 #include <variant>
+#include <vector>
 
 #include "examples/disk/rocksdb_store.hpp"
 #include "synod/sim/simulate_disk.hpp"
@@ -44,7 +45,43 @@ struct ticker {
   std::uint64_t query(ticks const&) const { return count; }
 };
 
+struct entry {
+  std::string key;
+  std::string text;
+};
+struct append_all {
+  std::vector<entry> entries;
+};
+struct lengths {
+  std::uint64_t first = 0;
+  std::uint64_t second = 0;
+};
+struct measure {};
+struct struct_store : file_store {
+  using file_store::file_store;
+  using calls = synod::calls<append_all, measure>;
+  std::vector<lengths> apply(append_all const& call) {
+    for (entry const& each : call.entries) file_store::apply(example::append{each.key, each.text});
+    return {query({})};
+  }
+  lengths query(measure const&) const {
+    return {file_store::query({"a"}).value_or("").size(),
+            file_store::query({"b"}).value_or("").size()};
+  }
+};
+
 }  // namespace
+
+TEST_CASE("the simulation accepts structs in calls and responses") {
+  auto const draw = [](synod::splitmix64& random) -> std::variant<append_all, measure> {
+    if (random.below(2) == 0) return measure{};
+    return append_all{{{random.below(2) == 0 ? "a" : "b", "x"}}};
+  };
+  synod::disk_report const report = synod::simulate<struct_store>(
+      6, [](std::string const& at) { return struct_store{at}; }, draw, always);
+  INFO(report.text());
+  CHECK(report);
+}
 
 TEST_CASE("a machine on disk holds under kills, power failures, partitions and pauses",
           "[database_overtakes_the_log][stub_precedes_the_sync][stale_"

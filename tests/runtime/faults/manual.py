@@ -2,7 +2,8 @@
 """Ties the cases to the rules of docs/data-safety.md.
 
 A rule is a section, an item of a list, or the first cell of a table's row. Each message in a cell
-that lists several is one rule. A case names a rule by its beginning.
+that lists several is one rule. A case names a rule by its beginning. The page's last sections,
+on divergence and poison commands, have other tests.
 """
 
 import re
@@ -42,7 +43,7 @@ def rules_in(text):
 
 
 def coverage_problems():
-    text = PAGE.read_text()
+    text, _ = PAGE.read_text().split("\n## Divergence\n")
     rules = list(rules_in(text))
     known = {*rules, *re.findall(r"^## .*", text, re.MULTILINE)}
     names = {*EXEMPT, *(name for *_, covered in CASES for name in covered)}

@@ -15,13 +15,13 @@
 #include <string>
 #include <string_view>
 
+#include "synod/adapters/files/detail/shared_log.hpp"
 #include "synod/adapters/files/restore.hpp"
 #include "synod/adapters/files/sharded_backup.hpp"
-#include "synod/adapters/files/shared_log.hpp"
-#include "synod/base/mutant.hpp"
 #include "synod/runtime/shard/recovery/begin_recovery.hpp"
 #include "synod/service.hpp"
 #include "synod/sharded_service.hpp"
+#include "tests/mutants/mutant.hpp"
 
 namespace fault_node {
 

@@ -49,7 +49,7 @@ def main():
     parser.add_argument("only", nargs="*", help="parts of KIND.NAME that select cases")
     parser.add_argument("--jobs", type=int, default=8, help="cases that run side by side")
     parser.add_argument("--keep", action="store_true", help="keep the directories and logs")
-    parser.add_argument("--mutant", help="a SYNOD_MUTANT to activate; needs SYNOD_TESTS_MUTANTS")
+    parser.add_argument("--mutant", help="a mutant to activate; needs SYNOD_TESTS_MUTANTS")
     wanted = parser.parse_intermixed_args()
 
     for module in sorted(Path(__file__).parent.glob("*_cases.py")):

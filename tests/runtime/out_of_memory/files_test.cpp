@@ -4,9 +4,9 @@
 #include <string>
 #include <vector>
 
+#include "synod/adapters/files/detail/shared_log.hpp"
 #include "synod/adapters/files/file_log.hpp"
 #include "synod/adapters/files/file_record.hpp"
-#include "synod/adapters/files/shared_log.hpp"
 #include "tests/runtime/out_of_memory/log_workload.hpp"
 
 namespace synod::test::out_of_memory {

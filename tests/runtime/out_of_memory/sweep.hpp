@@ -34,6 +34,9 @@ struct report {
   char problem[500];
 };
 extern report* current;
+/// Of all threads, with the headers of the blocks.
+extern std::atomic<std::int64_t> heap_bytes;
+extern std::atomic<std::int64_t> peak_heap_bytes;
 
 struct workload {
   /// Calls `arm()` before the allocations that may fail.

@@ -5,14 +5,14 @@
 #include <optional>
 #include <vector>
 
+#include "synod/machine/detail/session_nodes.hpp"
 #include "synod/machine/kv.hpp"
-#include "synod/machine/session_nodes.hpp"
 #include "synod/machine/sessions.hpp"
 #include "synod/runtime/calls/any_machine.hpp"
 #include "synod/runtime/plain/command_admission.hpp"
 #include "synod/runtime/plain/service_tuning.hpp"
-#include "synod/service/memory_disk.hpp"
-#include "synod/wire/peer_address.hpp"
+#include "synod/service/detail/memory_disk.hpp"
+#include "synod/wire/detail/peer_address.hpp"
 #include "tests/runtime/service/scripted_group.hpp"
 #include "tests/support/catch.hpp"
 

@@ -6,8 +6,8 @@
 #include <utility>
 #include <vector>
 
+#include "synod/machine/detail/session_nodes.hpp"
 #include "synod/machine/kv.hpp"
-#include "synod/machine/session_nodes.hpp"
 #include "synod/machine/sessions.hpp"
 #include "synod/replica/frozen_snapshot.hpp"
 #include "synod/runtime/calls/any_machine.hpp"
@@ -206,7 +206,8 @@ TEST_CASE("any_machine: passes on the hooks that only a node calls") {
   any_machine const without = erase_type<saved>({});
   CHECK_FALSE(without.allows_when_full(read));
   CHECK_FALSE(without.state_bytes());
-  CHECK(without.synod_memory_overhead() == 0);
+  synod::detail::overhead_count count;
+  CHECK(without.synod_memory_overhead(count) == 0);
   CHECK_FALSE(detail::hash_cost(without));
   CHECK(without.disk() == nullptr);
   CHECK(without.known_versions().empty());
@@ -215,7 +216,7 @@ TEST_CASE("any_machine: passes on the hooks that only a node calls") {
   CHECK(with.allows_when_full(bytes(1)));
   CHECK_FALSE(with.allows_when_full(bytes(2)));
   CHECK(with.state_bytes() == 77U);
-  CHECK(with.synod_memory_overhead() == 88);
+  CHECK(with.synod_memory_overhead(count) == 88);
 
   any_machine keys = erase_type<machine::kv>({});
   keys.apply(log_index{1}, write, {});

@@ -8,12 +8,12 @@
 #include <span>
 #include <vector>
 
-#include "synod/base/random.hpp"
+#include "synod/base/detail/random.hpp"
 #include "synod/machine/detail/append.hpp"
 #include "synod/machine/detail/command_scope.hpp"
-#include "synod/machine/era.hpp"
-#include "synod/machine/limit_visitor.hpp"
-#include "synod/machine/state_machine.hpp"
+#include "synod/machine/detail/era.hpp"
+#include "synod/machine/detail/limit_visitor.hpp"
+#include "synod/machine/detail/state_machine.hpp"
 #include "synod/reflect/decode.hpp"
 
 namespace synod::test::byte_machines {

@@ -9,7 +9,7 @@
 #include <string>
 #include <vector>
 
-#include "synod/base/random.hpp"
+#include "synod/base/detail/random.hpp"
 #include "tests/support/catch.hpp"
 #include "tests/support/repetitions.hpp"
 #include "tests/support/violation.hpp"
@@ -232,6 +232,21 @@ TEST_CASE("a machine that throws ends the program with the entry, the call and t
           (void)three.call(remove_once{"ann"});
           (void)three.call(remove_once{"ann"});
         }).find("remove_once) threw map::at") != std::string::npos);
+}
+
+struct starved {
+  using calls = synod::calls<remove_once>;
+  int unused = 0;
+  void apply(remove_once const&) { throw std::bad_alloc{}; }
+};
+
+TEST_CASE("a machine that runs out of memory does not blame the command") {
+  std::string const text = test::violation_of([] {
+    local_cluster<starved> three;
+    (void)three.call(remove_once{"ann"});
+  });
+  CHECK(text.find("out of memory in apply(") != std::string::npos);
+  CHECK(text.find("reject") == std::string::npos);
 }
 
 TEST_CASE("a query that throws ends its call, and no node") {

@@ -2,6 +2,7 @@
 #include "synod/sim/machine_laws.hpp"
 
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <stdexcept>
 #include <string>
@@ -104,3 +105,47 @@ TEST_CASE("each broken law is named, with the calls that led to it") {
   made = mistake::none;
   CHECK(synod::check_laws<wall>(any));
 }
+
+namespace transaction_laws_test {
+
+enum class flaw : std::uint8_t { none, abort_forgets, rejection_changes, abort_throws, hold_stays };
+struct reserve {
+  int count = 0;
+};
+template <flaw Flaw>
+struct stock {
+  using calls = synod::calls<reserve>;
+  std::map<int, int> reserved;
+  bool is_held = false;  // only `prepare` reads it
+
+  int apply(reserve const& call) { return reserved[call.count] += call.count; }
+  bool prepare(synod::transaction /*id*/, reserve const& call) {
+    if (is_held) return false;
+    is_held = call.count % 2 == 0;
+    if (call.count % 2 == 0 || Flaw == flaw::rejection_changes) apply(call);
+    return call.count % 2 == 0;
+  }
+  void commit(synod::transaction /*id*/, reserve const& /*call*/) { is_held = false; }
+  void abort(synod::transaction /*id*/, reserve const& call) {
+    if (Flaw == flaw::abort_throws) throw std::runtime_error("no way back");
+    if (Flaw != flaw::abort_forgets) reserved[call.count] -= call.count;
+    is_held = Flaw == flaw::hold_stays;
+  }
+};
+template <flaw Flaw>
+std::string broken_law() {
+  auto const draw = [](synod::splitmix64& random) {
+    return reserve{static_cast<int>(random.below(6))};
+  };
+  return synod::check_laws<stock<Flaw>>(draw, 20).broken;
+}
+
+TEST_CASE("the laws include that a transaction leaves no trace unless it commits") {
+  CHECK(broken_law<flaw::none>().empty());
+  CHECK(broken_law<flaw::abort_forgets>().starts_with("a response shows a `prepare`"));
+  CHECK(broken_law<flaw::rejection_changes>().starts_with("a response shows a `prepare`"));
+  CHECK(broken_law<flaw::hold_stays>().starts_with("a vote shows a `prepare`"));
+  CHECK(broken_law<flaw::abort_throws>().find("`abort` throws no way back") != std::string::npos);
+}
+
+}  // namespace transaction_laws_test

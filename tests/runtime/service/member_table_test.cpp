@@ -8,7 +8,7 @@
 
 #include "synod/runtime/node/admission.hpp"
 #include "synod/runtime/plain/member_registry.hpp"
-#include "synod/service/memory_disk.hpp"
+#include "synod/service/detail/memory_disk.hpp"
 #include "tests/support/catch.hpp"
 
 namespace {

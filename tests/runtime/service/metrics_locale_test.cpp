@@ -4,7 +4,7 @@
 #include <sstream>
 #include <string>
 
-#include "synod/service/metrics.hpp"
+#include "synod/service/detail/metrics.hpp"
 #include "synod/text.hpp"
 #include "tests/support/catch.hpp"
 

@@ -6,9 +6,9 @@
 #include <map>
 #include <vector>
 
-#include "synod/base/random.hpp"
+#include "synod/base/detail/random.hpp"
 #include "synod/machine/sessions.hpp"
-#include "synod/service/call_type.hpp"
+#include "synod/service/detail/call_type.hpp"
 #include "tests/support/catch.hpp"
 #include "tests/support/repetitions.hpp"
 

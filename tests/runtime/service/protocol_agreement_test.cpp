@@ -3,7 +3,7 @@
 #include <cstdint>
 #include <vector>
 
-#include "synod/consensus/log_protocol.hpp"
+#include "synod/consensus/detail/log_protocol.hpp"
 #include "synod/machine.hpp"
 #include "synod/runtime/plain/protocol_agreement.hpp"
 #include "tests/support/catch.hpp"

@@ -10,7 +10,7 @@
 #include "synod/quorum/flexible.hpp"
 #include "synod/runtime/plain/history_claim.hpp"
 #include "synod/runtime/plain/quorum_hasher.hpp"
-#include "synod/service/memory_disk.hpp"
+#include "synod/service/detail/memory_disk.hpp"
 #include "tests/support/catch.hpp"
 
 using namespace synod;

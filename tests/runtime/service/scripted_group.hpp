@@ -8,7 +8,7 @@
 #include <string_view>
 
 #include "synod/runtime/node/group_table.hpp"
-#include "synod/service/any_log.hpp"
+#include "synod/service/detail/any_log.hpp"
 
 namespace synod::test {
 

@@ -11,7 +11,7 @@
 
 #include "synod/machine/kv.hpp"
 #include "synod/machine/sessions.hpp"
-#include "synod/service/memory_disk.hpp"
+#include "synod/service/detail/memory_disk.hpp"
 #include "tests/support/catch.hpp"
 
 namespace state_check_test {

@@ -9,7 +9,7 @@
 #include <string>
 #include <vector>
 
-#include "synod/adapters/files/data_log.hpp"
+#include "synod/adapters/files/detail/data_log.hpp"
 #include "synod/service.hpp"
 #include "synod/service/go_on_alone.hpp"
 #include "tests/runtime/adapters_asio/peers.hpp"

@@ -13,7 +13,7 @@
 #include "synod/runtime/asio/thread_background.hpp"
 #include "synod/runtime/node/large_snapshots.hpp"
 #include "synod/service.hpp"
-#include "synod/store/snapshot_stream.hpp"
+#include "synod/store/detail/snapshot_stream.hpp"
 #include "tests/runtime/service_tcp/three_nodes.hpp"
 #include "tests/support/catch.hpp"
 

@@ -12,7 +12,7 @@
 #include <vector>
 
 #include "synod/adapters/asio/recover.hpp"
-#include "synod/adapters/files/data_log.hpp"
+#include "synod/adapters/files/detail/data_log.hpp"
 #include "synod/client.hpp"
 #include "synod/service.hpp"
 #include "synod/service/go_on_alone.hpp"
@@ -267,19 +267,21 @@ TEST_CASE("a number comes back with another disk once its node has left", "[serv
   CHECK(group[3].call(add{1}).done());
 }
 
-TEST_CASE("a clean stop leaves a snapshot, and nothing to do for the next start", "[service]") {
+TEST_CASE("a clean stop leaves a snapshot, and no command for the next start", "[service]") {
   test::scratch_directory disks;
   changing_service group;
   group.data = disks.log();
   group.start(1, {1});
   REQUIRE(group[1].call(add{7}).done());
+  log_index const written = group[1].last_index();
+  REQUIRE(written > log_index{1});
   group.lose(1);
   {
     std::string why;
     any_log const log = adapters::open_data(group.directory(1), {"synod", {1}, 0, {}}, why);
     REQUIRE(log);
     REQUIRE(log.snapshot());
-    CHECK(!log.run_at(next(log.snapshot()->at.index)));
+    CHECK(log.snapshot()->at.index >= written);  // the stop may log the time after it
   }
   group.start(1, {1});
   CHECK(group[1].call(total{}).value() == 7);

@@ -16,6 +16,7 @@ struct plain_service {
   static constexpr auto kind = released::service_kind::plain;
   static constexpr char const* archive = "-handshakes";
   using node = synod::service<::fixture::inventory>;
+  using machine = ::fixture::inventory;
   using client = synod::client<::fixture::inventory>;
 
   static synod::service_options options(std::uint32_t) { return {}; }

@@ -486,13 +486,14 @@ TEST_CASE("a client of another machine is refused, one of a later program is not
   bank one{o};
   CHECK(client<later_accounts>{o.clients}.call(explained_transfer{"a", "b", 5, {}}).done());
 
-  client_options other{.servers = o.clients, .call_timeout = milliseconds(500)};
+  client_options other{.servers = o.clients, .call_timeout = test::hang_guard()};
   std::atomic<bool> was_refused{false};
   other.events = [&](std::string_view what) {
-    if (what.find("another machine: member 3 of call 0") != what.npos) was_refused = true;
+    if (what.find("another machine: ") != what.npos && what.find("call 0") != what.npos)
+      was_refused = true;
   };
   client<notes> stranger{other};
-  CHECK(stranger.call(note{{'a'}, {'b'}, 1.5}).status() == call_status::timed_out);
+  CHECK(stranger.call(note{{'a'}, {'b'}, 1.5}).status() == call_status::not_understood);
   CHECK(test::eventually([&] { return was_refused.load(); }));
   CHECK(one.call(totals{})->transfers == 1);
 }
@@ -505,14 +506,14 @@ TEST_CASE("clients from outside: strangers are turned away, and nobody else noti
   bank one{o};
   client<accounts> asks{o.clients};
   CHECK(asks.call(transfer{"a", "b", 5}).done());
-  client_options red{.servers = o.clients, .cluster = "red", .call_timeout = milliseconds(200)};
+  client_options red{.servers = o.clients, .cluster = "red", .call_timeout = test::hang_guard()};
   std::atomic<bool> was_refused{false};
   red.events = [&](std::string_view what) {
     if (what.find("another cluster (red instead of synod)") != what.npos) was_refused = true;
   };
   {
     client<accounts> stranger{red};
-    CHECK(stranger.call(totals{}).status() == call_status::timed_out);
+    CHECK(stranger.call(totals{}).status() == call_status::permission_denied);
     CHECK(test::eventually([&] { return was_refused.load(); }));
   }
 

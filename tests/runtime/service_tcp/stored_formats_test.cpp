@@ -7,7 +7,7 @@
 #include <string_view>
 #include <vector>
 
-#include "synod/adapters/files/data_log.hpp"
+#include "synod/adapters/files/detail/data_log.hpp"
 #include "synod/admin.hpp"
 #include "synod/service.hpp"
 #include "synod/service/detail/forced_entries.hpp"

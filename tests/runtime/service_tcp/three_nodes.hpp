@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "synod/service.hpp"
-#include "synod/service/memory_disk.hpp"
+#include "synod/service/detail/memory_disk.hpp"
 #include "tests/runtime/adapters_asio/peers.hpp"
 #include "tests/support/eventually.hpp"
 

@@ -8,7 +8,7 @@
 
 #include "synod/runtime/shard/base/transaction_messages.hpp"
 #include "synod/runtime/shard/map/control_plane.hpp"
-#include "synod/shard/shard_admin.hpp"
+#include "synod/shard/detail/shard_admin.hpp"
 #include "tests/support/catch.hpp"
 
 namespace control_test {
@@ -122,6 +122,7 @@ struct fake_cluster {
     bool has_caught_up(group_id g, node_id replica) const override {
       auto const* const member = world.groups[g].members.find(replica);
       return member != nullptr && world.is_up(replica) &&
+             !world.lagging.contains(node_of(replica)) &&
              (member->votes() || world.groups[g].copied_at <= world.calls.time);
     }
     std::optional<refusal> change_members(group_id g,
@@ -176,16 +177,22 @@ struct fake_cluster {
     for (map_node const& each : initial.nodes) start(each.id);
   }
 
+  std::set<node_id> lagging;
+  std::set<node_id> half_connected;
+
   node& at(node_id id) { return nodes.try_emplace(id, *this, id).first->second; }
   bool is_up(node_id id) { return at(node_of(id)).plane.has_value(); }
   void start(node_id id) {
     node& started = at(id);
-    started.plane.emplace(
-        control_environment{id, started, calls, [&started] { return &started.map; },
-                            [this](shard_map const& map) { publish(map); },
-                            [this](node_id peer) { return is_up(peer); },
-                            [](std::string const&) {}},
-        max_moves);
+    control_environment around{id,
+                               started,
+                               calls,
+                               [&started] { return &started.map; },
+                               [this](shard_map const& map) { publish(map); },
+                               [this](node_id peer) { return is_up(peer); },
+                               [](std::string const&) {}};
+    around.reach = [this](node_id peer) { return half_connected.contains(peer) ? 1U : 2U; };
+    started.plane.emplace(std::move(around), max_moves);
     publish(published);
     for (auto& each : nodes) {
       if (each.second.plane) each.second.plane->on_peer_up(id);

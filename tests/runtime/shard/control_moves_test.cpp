@@ -186,6 +186,16 @@ TEST_CASE("control: leaders return once, and only to a stable node") {
   CHECK(c.transfers == led + 5);
 }
 
+TEST_CASE("control: a half-connected leader hands over although the best replica lags") {
+  fake_cluster c{map_of(3, 12)};
+  c.settle();
+  c.half_connected = {{1}};
+  c.lagging = {{2}};
+  c.at({1}).plane->on_reach();
+  c.calls.pass(seconds(10));
+  for (group_id g = 0; g < 12; ++g) CHECK(c.groups[g].leader != node_id{1});
+}
+
 TEST_CASE("control: overlapping changes converge despite crashes and stale maps") {
   for (std::uint64_t seed = 1; seed <= 12; ++seed) {
     CAPTURE(seed);

@@ -14,7 +14,7 @@
 #include <vector>
 
 #include "synod/machine/typed_machine.hpp"
-#include "synod/service/call_type.hpp"
+#include "synod/service/detail/call_type.hpp"
 #include "synod/sim/detail/node_network.hpp"
 
 namespace load_test {

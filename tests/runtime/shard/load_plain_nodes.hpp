@@ -13,7 +13,7 @@
 #include "synod/reflect/print.hpp"
 #include "synod/runtime/calls/any_machine.hpp"
 #include "synod/runtime/plain/plain_client.hpp"
-#include "synod/service/memory_disk.hpp"
+#include "synod/service/detail/memory_disk.hpp"
 #include "synod/sim/detail/plain_process.hpp"
 #include "tests/runtime/shard/load_cluster.hpp"
 

@@ -4,8 +4,8 @@
 #include <vector>
 
 #include "synod/replica/detail/proposal_queue.hpp"
-#include "synod/replica/turn_budget.hpp"
-#include "synod/service/call_type.hpp"
+#include "synod/replica/detail/turn_budget.hpp"
+#include "synod/service/detail/call_type.hpp"
 #include "tests/support/catch.hpp"
 
 namespace {

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSL-1.0
-// Load must not look like failure (docs/overload.md), in plain and in sharded services.
+// Load must not look like failure (docs/capacity.md), in plain and in sharded services.
 #include <algorithm>
 #include <cstddef>
 #include <string>

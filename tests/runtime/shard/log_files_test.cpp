@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: BSL-1.0
 // The shared log on real files.
+#include "synod/adapters/files/detail/shared_log.hpp"
 #include "synod/adapters/files/file_log.hpp"
-#include "synod/adapters/files/shared_log.hpp"
 #include "tests/runtime/shard/log_support.hpp"
 #include "tests/support/stored_fixture.hpp"
 

@@ -4,7 +4,7 @@
 #include <string>
 
 #include "synod/runtime/node/checked_options.hpp"
-#include "synod/service/sharded_options.hpp"
+#include "synod/service/detail/sharded_options.hpp"
 #include "tests/support/catch.hpp"
 
 // NOLINTBEGIN(bugprone-chained-comparison): Catch2's assertions expand to one

@@ -213,6 +213,18 @@ TEST_CASE("mesh: a cluster that a majority has bootstrapped continues under the 
   CHECK(write_to(rig.client({.servers = "h:24"})) == call_status::done);
 }
 
+TEST_CASE("bootstrap: the memory must suffice for the node's own replicas") {
+  net_rig rig{1};
+  rig.hosts[1].options.peers = "1=h:11";
+  rig.hosts[1].options.memory_bytes = 128 << 20;
+  rig.hosts[1].options.shards = 16'384;
+  rig.start({1}, {});
+  CHECK(rig.hosts[1].failure == "memory_bytes: 128 MiB is too small: `shards` needs 428 MiB");
+  rig.hosts[1].options.shards = 4;
+  rig.start({1}, {});
+  CHECK(rig.hosts[1].failure == "");
+}
+
 TEST_CASE("mesh: a restart does not end the wait for an initial node") {
   net_rig rig;
   for (std::size_t const id : {1U, 2U}) rig.hosts[id].options.bootstrap = bootstrap_policy::all;
@@ -296,6 +308,8 @@ TEST_CASE("mesh: rejected clients learn why") {
   rig.start({1, 2, 3});
   CHECK(write_to(rig.client({.servers = "h:21"}, machine_program{2})) ==
         call_status::not_understood);
+  CHECK(write_to(rig.client({.servers = "h:21", .cluster = "other"})) ==
+        call_status::permission_denied);
   CHECK(write_to(rig.client({.servers = "h:11"})) == call_status::timed_out);
   CHECK(rig.has_reported("this is a peer port"));
   CHECK(write_to(rig.client()) == call_status::done);

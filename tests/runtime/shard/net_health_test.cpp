@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: BSL-1.0
 // Readiness of sharded nodes, and what status and metrics show of failures.
+#include <set>
+
 #include "tests/runtime/shard/blob_rig.hpp"
 
 // NOLINTBEGIN(bugprone-chained-comparison): Catch2's assertions expand to one
@@ -45,13 +47,13 @@ TEST_CASE_METHOD(blob_rig, "shard readiness: fails if only this node cannot reac
   world.pass(seconds(10));
   std::string const name = key_led_by(3);
   cut(1, 3);
-  world.pass(seconds(10));
+  world.pass(seconds(3));  // before the leadership moves
   caller const own{network(1).calls()};
-  REQUIRE(own.call(name, blob_size{}).not_done());
+  REQUIRE(own.call(name, blob_size{}, {milliseconds(100)}).not_done());
   CHECK(node(1).unready().ends_with("no leader"));
   CHECK(node(2).unready() == "");
-  net.heal();
-  world.pass(seconds(10));
+  world.pass(seconds(5));  // node 2 takes over
+  CHECK(own.call(name, blob_size{}).done());
   CHECK(node(1).unready() == "");
 }
 
@@ -65,6 +67,10 @@ TEST_CASE_METHOD(blob_rig, "shard readiness: a node without the replica relies o
   while (node(outsider).groups().replica_of(0) != node_id{}) ++outsider;
   while (!node(leader).groups().leads(0)) ++leader;
   cut(outsider, leader);
+  std::set<std::size_t> followers{1, 2, 3, 4};
+  followers.erase(outsider);
+  followers.erase(leader);
+  cut(*followers.begin(), *followers.rbegin());  // so that neither would be a better leader
   caller const own{network(outsider).calls()};
   CHECK(own.call(key(0), blob_size{}).not_done());
   CHECK(network(outsider).cut_off_groups(seconds(3)) == std::vector<group_id>{0});

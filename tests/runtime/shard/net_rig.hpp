@@ -14,6 +14,7 @@
 #include "synod/sim/detail/shard_process.hpp"
 #include "tests/support/catch.hpp"
 #include "tests/support/flag_board.hpp"
+#include "tests/support/forget_cluster.hpp"
 
 #if !defined(SYNOD_SEPARATE_COMPILATION)
 #include "synod/runtime/shard/node/running_node.hpp"
@@ -107,7 +108,7 @@ class net_rig {
   /// As if they were restarted, so that they accept a cluster that is created again.
   void reset_clients() {
     for (shard_process& each : processes_) {
-      if (each.client) each.client->forget_cluster();
+      if (each.client) synod::test::forget_cluster(*each.client);
     }
   }
   void kill_all() {

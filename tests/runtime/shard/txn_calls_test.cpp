@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: BSL-1.0
 // The operations of sharded<M>, their limits, and the stored formats of a shard.
+#include "synod/machine/calendar.hpp"
 #include "synod/machine/lease_table.hpp"
 #include "synod/service/leased.hpp"
 #include "tests/runtime/shard/txn_support.hpp"
@@ -33,7 +34,7 @@ TEST_CASE("txn: one shard takes one entry, and two take four") {
     bank.world.pass(milliseconds(10));
   }
   CHECK(bank.world.entries == 20);
-  CHECK(bank.world.shard(0).outcome_records() == 1);
+  CHECK(bank.world.shard(0).transactions().outcomes.size() == 1);
 }
 
 TEST_CASE("txn: participants may repeat a key, and a rejection undoes all") {
@@ -47,6 +48,23 @@ TEST_CASE("txn: participants may repeat a key, and a rejection undoes all") {
   CHECK((*pay(2) == std::tuple{140, std::vector<std::int64_t>{60, 20}, 140, 100}));
   CHECK(bank.transact(transfer(ann, bob, -1)).status() == call_status::invalid_argument);
   CHECK(bank.transact(std::vector<synod::keyed_call<debit>>{})->empty());
+}
+
+TEST_CASE("txn: a rejection names its participant") {
+  fake_bank bank{shard_count};
+  fund(bank);
+  auto const third_debit =
+      bank.transact(on(amy, credit{amy, 40}), std::vector(4, on(ann, debit{ann, 40})),
+                    on(bob, credit{bob, 40}), on(ann, balance_of{ann}));
+  CHECK(third_debit.status() == call_status::aborted);
+  CHECK(third_debit.rejected_by() == 3U);
+  auto const other_shard =
+      bank.transact(on(ann, debit{ann, 1}), on(bob, balance_of{bob}), on(bob, debit{bob, -1}));
+  CHECK(other_shard.status() == call_status::invalid_argument);
+  CHECK(other_shard.rejected_by() == 2U);
+  CHECK(bank.transact(on(ann, debit{ann, 999}), on(amy, credit{amy, 1})).rejected_by() == 0U);
+  CHECK_FALSE(bank.transact(transfer(ann, bob)).rejected_by());
+  CHECK_FALSE(bank.transact(std::vector(5000, on(ann, debit{ann, 0}))).rejected_by());
 }
 
 TEST_CASE("txn: each limit has its status and leaves nothing behind") {
@@ -137,6 +155,55 @@ TEST_CASE("txn: parts, leases and blocking queries respect locks", "[txn_expiry_
   CHECK(vacancy.is(call_status::done));
   hall.link.sends_left = SIZE_MAX;
   CHECK(take() == call_status::lease_expired);
+}
+
+TEST_CASE("txn: expiry first lets transactions on other keys pass, and then takes its turn") {
+  shard_test::fake_sharded<synod::with_leases<seat>> hall{shard_count};
+  auto const ticket = [&] { return hall.world.shard(0).transactions().expiry_ticket; };
+  auto const lease = hall.at(ann).call(synod::grant_lease{seconds(2)}).value();
+  hall.world.pass(milliseconds(1900));
+  auto const holder = hold(hall.world, hall.link, {key_lock(ann)});
+  hall.world.pass(milliseconds(150));
+  CHECK(ticket() == sh::lock_index::last_ticket);
+  CHECK(hall.transact(on(amy, await_vacancy{}), on(bob, await_vacancy{})).done());
+  CHECK(ticket() == sh::lock_index::last_ticket);
+
+  hall.world.pass(milliseconds(250));
+  status_slot const later;
+  hall.transact(on(amy, take_seat{lease}), on(bob, await_vacancy{}), later);
+  hall.world.pass(milliseconds(100));
+  CHECK(later.is({}));
+  holder.release();
+  hall.world.pass(milliseconds(100));
+  CHECK(later.is(call_status::lease_expired));
+}
+
+struct dated_seat {
+  using calls = synod::calls<await_vacancy>;
+  static constexpr synod::calendar calendar{};
+  bool is_taken = true;
+
+  bool query(await_vacancy const&) const { return !is_taken; }
+  std::optional<synod::instant> next_deadline() const {
+    if (!is_taken) return {};
+    return calendar.deadline(synod::calendar_time{std::chrono::milliseconds{1'000'000}});
+  }
+  void expire(synod::instant) { is_taken = false; }
+};
+
+TEST_CASE("txn: expiry at a date takes its turn too") {
+  shard_test::fake_sharded<dated_seat> hall{shard_count};
+  hall.world.pass(seconds(1));
+  auto const holder = hold(hall.world, hall.link, {key_lock(ann)});
+  auto const ticket_at = [&](std::uint64_t unix_ms) {
+    synod::detail::date_scope const dated{{hall.world.now(), unix_ms}};
+    hall.world.pass(milliseconds(10));
+    return hall.world.shard(0).transactions().expiry_ticket;
+  };
+  CHECK(ticket_at(1'000'000) == sh::lock_index::last_ticket);
+  CHECK(ticket_at(1'000'200) == sh::lock_index::last_ticket);
+  std::uint64_t const ticket = ticket_at(1'000'300);
+  CHECK((ticket != 0 && ticket != sh::lock_index::last_ticket));
 }
 
 TEST_CASE("txn: a shard rejects malformed, misrouted and overtaken requests") {

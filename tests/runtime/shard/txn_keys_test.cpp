@@ -9,8 +9,8 @@
 #include <vector>
 
 #include "synod/machine/lease_table.hpp"
+#include "synod/service/detail/limits.hpp"
 #include "synod/service/leased.hpp"
-#include "synod/service/limits.hpp"
 #include "tests/runtime/shard/txn_support.hpp"
 
 // NOLINTBEGIN(bugprone-chained-comparison): Catch2's assertions expand to one

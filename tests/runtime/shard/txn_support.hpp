@@ -45,7 +45,8 @@ inline std::int64_t sum(std::vector<std::int64_t> const& all) {
 inline bool is_clean(fake_world& world) {
   std::size_t records = 0;
   for (sh::group_id g = 0; g < world.shards(); ++g)
-    records += world.shard(g).open_transactions() + world.shard(g).outcome_records();
+    records +=
+        world.shard(g).transactions().open.size() + world.shard(g).transactions().outcomes.size();
   return records == 0;
 }
 

@@ -20,8 +20,7 @@ TEST_CASE("sharded tcp: with TLS, only clients with a certificate are served") {
   options.tls = authority.sign("client", {.use = test::client_use});
   bank_client trusted{options};
   CHECK(trusted.call("a", deposit{"a", 1}).value() == 1);
-  CHECK(plain.call("a", deposit{"a", 1}, {.timeout = milliseconds(200)}).status() ==
-        call_status::timed_out);
+  CHECK(plain.call("a", deposit{"a", 1}).status() == call_status::permission_denied);
   CHECK(bank.reports("TLS"));
   CHECK(eventually([&] { return bank[1].metrics().certificate_expires_at != 0; }));
 }

@@ -4,7 +4,7 @@
 #include <cstdint>
 #include <string>
 
-#include "synod/sim/client_history.hpp"
+#include "synod/sim/detail/client_history.hpp"
 #include "tests/support/catch.hpp"
 
 using namespace synod;

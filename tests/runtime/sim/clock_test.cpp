@@ -2,7 +2,7 @@
 // Clocks that drift, stand still and jump, and never go back.
 #include <cstdint>
 
-#include "synod/sim/clock.hpp"
+#include "synod/sim/detail/clock.hpp"
 #include "tests/support/catch.hpp"
 
 using namespace synod;

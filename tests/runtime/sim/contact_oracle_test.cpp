@@ -4,7 +4,7 @@
 #include <cstdint>
 #include <string>
 
-#include "synod/sim/contact_oracle.hpp"
+#include "synod/sim/detail/contact_oracle.hpp"
 #include "tests/support/catch.hpp"
 
 using namespace synod;

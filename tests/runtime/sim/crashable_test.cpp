@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "synod/reflect/frame.hpp"
-#include "synod/store/crashable.hpp"
+#include "synod/store/detail/crashable.hpp"
 #include "synod/store/memory_log.hpp"
 #include "tests/support/catch.hpp"
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSL-1.0
-// The faults that every kind of service is simulated under (docs/testing.md).
+// The faults that every kind of service is simulated under (tests/README.md).
 #pragma once
 
 #include <algorithm>
@@ -11,7 +11,7 @@
 #include <string_view>
 #include <vector>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/sim/detail/node_network.hpp"
 #include "synod/sim/detail/simulated_driver.hpp"
 
@@ -109,7 +109,10 @@ class fault_set {
   void heal() {
     sim_.trace("the faults end");
     net_.heal();
-    for (simulated_driver* const clock : skewed_) clock->skew_clock({}, sim_clock::true_rate);
+    for (simulated_driver* const clock : skewed_) {
+      clock->skew_clock({}, sim_clock::true_rate);
+      clock->wall_clock_error_ms = 0;
+    }
     for (simulated_driver* const process : hindered_) {
       process->background.stalls_until = process->background.fails_until = {};
       process->background.log_weight = 1;
@@ -209,6 +212,8 @@ class fault_set {
     if (!target_.is_running(host)) return;
     record(host, "fault: clock skew");
     simulated_driver* const clock = skewed_.emplace_back(&target_.clock_to_skew(host));
+    // Up to 50 days, either way.
+    clock->wall_clock_error_ms = static_cast<std::int32_t>(mix64(sim_.now().ns)) * std::int64_t{2};
     if (bounds_drift_) {
       constexpr std::uint64_t drift = sim_clock::true_rate / 20;
       return clock->skew_clock({}, sim_clock::true_rate - drift + 2 * drift * sim_.below(2));

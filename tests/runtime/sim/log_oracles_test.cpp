@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-#include "synod/sim/log_oracles.hpp"
+#include "synod/sim/detail/log_oracles.hpp"
 #include "tests/support/catch.hpp"
 
 using namespace synod;

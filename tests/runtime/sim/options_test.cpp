@@ -90,7 +90,7 @@ TEST_CASE("the node simulation draws every option of a plain service", "[sim]") 
                        events, open_log, bootstrap, peer_listen, state_check_percent, quota_bytes,
                        disk_reserve_bytes, max_clients, max_sessions, max_keyed_bytes,
                        snapshot_bytes_per_second, read_lease, administrators, memory_bytes,
-                       max_client_bytes, trusts_network, status_shows_names)
+                       max_client_bytes, trusts_network, status_shows_names, holds_upgrades)
     SYNOD_NOTE_MEMBERS(tuning, drawn.tuning, limits, sessions, max_call_bytes, max_waiting_bytes,
                        heartbeat, answer_timeout, keep_entries, about, reports, more_metrics,
                        catch_up_bytes, broadcasts_commits, program, platform, synod_access)
@@ -98,6 +98,7 @@ TEST_CASE("the node simulation draws every option of a plain service", "[sim]") 
   }
   reasons fixed = common_reasons();
   fixed.insert({{"replaces", by_operator},
+                {"holds_upgrades", by_operator},
                 {"bootstrap", by_operator},
                 {"open_log", "always the file log"},
                 {"max_calls", by_router}});
@@ -128,7 +129,7 @@ TEST_CASE("the shard simulation draws every option of a sharded service", "[sim]
                        max_moves, max_snapshot_transfers, max_log_bytes, snapshot_in_place_bytes,
                        abandon_after, transactions, awaits_restore, quota_bytes, disk_reserve_bytes,
                        state_check_percent, snapshot_bytes_per_second, administrators, memory_bytes,
-                       max_client_bytes, trusts_network, status_shows_names)
+                       max_client_bytes, trusts_network, status_shows_names, holds_upgrades)
     SYNOD_NOTE_MEMBERS(service, drawn.transactions, max_transactions, max_operations,
                        max_result_bytes, max_images, max_image_bytes, image_ttl)
   }

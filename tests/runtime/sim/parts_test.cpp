@@ -3,10 +3,10 @@
 #include <cstdint>
 #include <vector>
 
-#include "synod/sim/event_queue.hpp"
-#include "synod/sim/faults.hpp"
-#include "synod/sim/links.hpp"
-#include "synod/sim/pool.hpp"
+#include "synod/sim/detail/event_queue.hpp"
+#include "synod/sim/detail/faults.hpp"
+#include "synod/sim/detail/links.hpp"
+#include "synod/sim/detail/pool.hpp"
 #include "tests/support/catch.hpp"
 
 using namespace synod;

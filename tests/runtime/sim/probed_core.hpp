@@ -11,7 +11,7 @@
 #include <optional>
 #include <utility>
 
-#include "synod/base/random.hpp"
+#include "synod/base/detail/random.hpp"
 #include "synod/raft.hpp"
 #include "synod/raft/check_messages.hpp"
 

@@ -15,7 +15,7 @@
 #include "synod/quorum/flexible.hpp"
 #include "synod/quorum/hierarchy.hpp"
 #include "synod/sim.hpp"
-#include "synod/sim/simulate_upgrade.hpp"
+#include "synod/sim/detail/simulate_upgrade.hpp"
 #include "synod/zab.hpp"
 #include "tests/runtime/sim/probed_core.hpp"
 #include "tests/toolkit/caspaxos/model.hpp"

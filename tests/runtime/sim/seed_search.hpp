@@ -16,8 +16,8 @@
 #include <system_error>
 #include <vector>
 
-#include "synod/base/mutant.hpp"
 #include "synod/sim/detail/node_world.hpp"
+#include "tests/mutants/mutant.hpp"
 #include "tests/runtime/sim/search_coverage.hpp"
 
 namespace synod::test::seeds {

@@ -3,7 +3,7 @@
 #include <cstdint>
 #include <string>
 
-#include "synod/sim/snapshot_oracle.hpp"
+#include "synod/sim/detail/snapshot_oracle.hpp"
 #include "tests/support/catch.hpp"
 
 using namespace synod;

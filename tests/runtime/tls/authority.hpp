@@ -13,7 +13,7 @@
 #include <memory>
 #include <string>
 
-#include "synod/adapters/openssl/certificates.hpp"
+#include "synod/adapters/openssl/detail/certificates.hpp"
 #include "synod/tls.hpp"
 
 namespace synod::test {

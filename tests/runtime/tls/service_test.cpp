@@ -14,11 +14,13 @@
 #include <vector>
 
 #include "synod/client.hpp"
+#include "synod/sharded_client.hpp"
 #include "synod/tls.hpp"
 #include "tests/runtime/service_tcp/three_nodes.hpp"
 #include "tests/runtime/tls/authority.hpp"
 #include "tests/support/catch.hpp"
 #include "tests/support/counter.hpp"
+#include "tests/support/eventually.hpp"
 #include "tests/support/time_limit.hpp"
 
 using namespace synod;
@@ -158,7 +160,8 @@ TEST_CASE("a client that is not let in is told why, and so is the service") {
   for (row const& each : rows) {
     lines heard;
     client<counter> outside{client_of(at.clients, each.shown, heard)};
-    CHECK(outside.within(milliseconds(400)).call(add{1}).not_done());
+    CHECK(outside.call(add{1}).status() == call_status::permission_denied);
+    CHECK(outside.call(add{1}).status() == call_status::permission_denied);
     CHECK(heard.lacks(each.client_hears) == "");
     CHECK(heard.count("no response from") == 1);  // and tries on in silence
     CHECK(at.said.lacks(each.service_says) == "");
@@ -169,6 +172,28 @@ TEST_CASE("a client that is not let in is told why, and so is the service") {
   lines heard;
   client<counter> outside{client_of(at.clients, ca.sign("ann", {test::client_use}), heard)};
   CHECK(outside.call(add{1}).value() == 1);
+}
+
+TEST_CASE("a client is denied only while every server rejects its TLS settings") {
+  scratch const here;
+  authority const ca{here, "ca"};
+  authority const other{here, "other"};
+  one_node at{ca.sign("node-1")};
+  tls files = other.sign("eve", {test::client_use});
+  files.authorities = ca.file();
+  lines quiet;
+
+  sharded_client<counter> of_shards{client_of(at.clients, files, quiet)};
+  CHECK(of_shards.call("key", add{1}).status() == call_status::permission_denied);
+  client<counter> with_dead_server{client_of(at.clients + ",127.0.0.1:1", files, quiet)};
+  CHECK(with_dead_server.within(milliseconds(400)).call(add{1}).status() == call_status::timed_out);
+
+  client<counter> outside{client_of(at.clients, files, quiet)};
+  CHECK(outside.call(add{1}).status() == call_status::permission_denied);
+  tls const corrected = ca.sign("ann", {test::client_use});
+  std::filesystem::rename(corrected.key, files.key);
+  std::filesystem::rename(corrected.certificate, files.certificate);
+  CHECK(test::eventually([&] { return outside.call(add{1}).done(); }));
 }
 
 TEST_CASE("a client with TLS before a service without it is told so, and so is the service") {

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: BSL-1.0
 // Two sides of TLS in memory, without sockets.
-#include "synod/adapters/openssl/tls_stream.hpp"
+#include "synod/adapters/openssl/detail/tls_stream.hpp"
 
 #include <algorithm>
 #include <memory>

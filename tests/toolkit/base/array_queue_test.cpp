@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: BSL-1.0
-#include "synod/base/array_queue.hpp"
+#include "synod/base/detail/array_queue.hpp"
 
 #include <deque>
 
-#include "synod/base/random.hpp"
+#include "synod/base/detail/random.hpp"
 #include "tests/support/catch.hpp"
 
 using namespace synod;

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: BSL-1.0
-#include "synod/base/byte_queue.hpp"
+#include "synod/base/detail/byte_queue.hpp"
 
 #include <cstdint>
 #include <deque>
 #include <string>
 
-#include "synod/base/random.hpp"
+#include "synod/base/detail/random.hpp"
 #include "tests/support/catch.hpp"
 #include "tests/support/violation.hpp"
 

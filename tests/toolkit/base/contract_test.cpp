@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: BSL-1.0
-#include "synod/base/contract.hpp"
+#include "synod/base/detail/contract.hpp"
 
 #include <csignal>
 #include <sstream>
 #include <string>
 
-#include "synod/base/fixed_vector.hpp"
+#include "synod/base/detail/fixed_vector.hpp"
 #include "synod/base/result.hpp"
 #include "tests/support/catch.hpp"
 #include "tests/support/violation.hpp"

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: BSL-1.0
-#include "synod/base/fixed_vector.hpp"
+#include "synod/base/detail/fixed_vector.hpp"
 
 #include <vector>
 
-#include "synod/base/random.hpp"
+#include "synod/base/detail/random.hpp"
 #include "tests/support/catch.hpp"
 #include "tests/support/violation.hpp"
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSL-1.0
-#include "synod/base/ids.hpp"
+#include "synod/base/detail/ids.hpp"
 
 #include <concepts>
 #include <type_traits>

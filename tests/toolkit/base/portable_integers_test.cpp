@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "synod/base/detail/portable_uint128.hpp"
-#include "synod/base/random.hpp"
+#include "synod/base/detail/random.hpp"
 #include "tests/support/catch.hpp"
 
 namespace {

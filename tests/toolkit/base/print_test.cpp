@@ -4,9 +4,9 @@
 #include <limits>
 #include <sstream>
 
-#include "synod/base/ids.hpp"
+#include "synod/base/detail/ids.hpp"
+#include "synod/base/detail/time.hpp"
 #include "synod/base/result.hpp"
-#include "synod/base/time.hpp"
 #include "synod/text.hpp"
 #include "tests/support/catch.hpp"
 

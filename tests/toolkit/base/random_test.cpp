@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSL-1.0
-#include "synod/base/random.hpp"
+#include "synod/base/detail/random.hpp"
 
 #include <array>
 #include <set>

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: BSL-1.0
-#include "synod/base/time.hpp"
+#include "synod/base/detail/time.hpp"
 
 #include <concepts>
 #include <limits>
 
-#include "synod/base/any_duration.hpp"
 #include "synod/base/chrono.hpp"
+#include "synod/base/detail/any_duration.hpp"
 #include "tests/support/catch.hpp"
 #include "tests/support/violation.hpp"
 

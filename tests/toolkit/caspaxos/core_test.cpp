@@ -6,7 +6,7 @@
 
 #include "synod/caspaxos/core.hpp"
 #include "synod/quorum/flexible.hpp"
-#include "synod/store/memory_record.hpp"
+#include "synod/store/detail/memory_record.hpp"
 #include "tests/support/catch.hpp"
 
 using namespace synod;

@@ -12,11 +12,11 @@
 
 #include "synod/caspaxos/core.hpp"
 #include "synod/check/register_model.hpp"
-#include "synod/sim/client_history.hpp"
-#include "synod/sim/quiet_model.hpp"
-#include "synod/sim/simulation.hpp"
-#include "synod/store/crashable.hpp"
-#include "synod/store/memory_record.hpp"
+#include "synod/sim/detail/client_history.hpp"
+#include "synod/sim/detail/quiet_model.hpp"
+#include "synod/sim/detail/simulation.hpp"
+#include "synod/store/detail/crashable.hpp"
+#include "synod/store/detail/memory_record.hpp"
 #include "synod/text.hpp"
 
 namespace synod::test::caspaxos {

@@ -9,7 +9,7 @@
 #include <string>
 #include <vector>
 
-#include "synod/base/random.hpp"
+#include "synod/base/detail/random.hpp"
 #include "synod/check.hpp"
 #include "tests/support/catch.hpp"
 #include "tests/toolkit/check/evidence.hpp"

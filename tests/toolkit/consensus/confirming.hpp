@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: BSL-1.0
 #pragma once
 
-#include "synod/consensus/durability.hpp"
+#include "synod/consensus/detail/durability.hpp"
 
 namespace synod::test {
 

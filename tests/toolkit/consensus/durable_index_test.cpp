@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: BSL-1.0
 // How far a log is on its disk, against a disk that is looked at.
-#include "synod/consensus/durable_index.hpp"
+#include "synod/consensus/detail/durable_index.hpp"
 
 #include <vector>
 
-#include "synod/base/random.hpp"
+#include "synod/base/detail/random.hpp"
 #include "tests/support/catch.hpp"
 #include "tests/toolkit/consensus/confirming.hpp"
 

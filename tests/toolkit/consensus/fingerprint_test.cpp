@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSL-1.0
-#include "synod/consensus/fingerprint.hpp"
+#include "synod/consensus/detail/fingerprint.hpp"
 
 #include <set>
 

@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-#include "synod/base/random.hpp"
+#include "synod/base/detail/random.hpp"
 #include "tests/support/catch.hpp"
 
 using namespace synod;

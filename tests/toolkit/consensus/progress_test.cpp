@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: BSL-1.0
 // What a leader knows of one follower.
-#include "synod/consensus/progress.hpp"
+#include "synod/consensus/detail/progress.hpp"
 
-#include "synod/base/random.hpp"
+#include "synod/base/detail/random.hpp"
 #include "tests/support/catch.hpp"
 
 using namespace synod;

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: BSL-1.0
 // The newest runs of a log, against a plain vector of entries.
-#include "synod/consensus/run_list.hpp"
+#include "synod/consensus/detail/run_list.hpp"
 
 #include <vector>
 
-#include "synod/base/random.hpp"
-#include "synod/consensus/log_view.hpp"
+#include "synod/base/detail/random.hpp"
+#include "synod/consensus/detail/log_view.hpp"
 #include "tests/support/catch.hpp"
 #include "tests/support/violation.hpp"
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSL-1.0
-#include "synod/consensus/sealed.hpp"
+#include "synod/consensus/detail/sealed.hpp"
 
 #include <concepts>
 #include <type_traits>

@@ -6,7 +6,7 @@
 #include <set>
 #include <vector>
 
-#include "synod/base/random.hpp"
+#include "synod/base/detail/random.hpp"
 #include "tests/support/catch.hpp"
 #include "tests/toolkit/consensus/confirming.hpp"
 

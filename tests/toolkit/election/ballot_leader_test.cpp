@@ -9,7 +9,7 @@
 #include "synod/election/node.hpp"
 #include "synod/quorum/flexible.hpp"
 #include "synod/resilience/phi_detector.hpp"
-#include "synod/store/memory_record.hpp"
+#include "synod/store/detail/memory_record.hpp"
 #include "tests/toolkit/election/group.hpp"
 
 using namespace synod;

@@ -13,7 +13,7 @@
 
 #include "synod/election/ballot_leader.hpp"
 #include "synod/replica/core_host.hpp"
-#include "synod/store/memory_record.hpp"
+#include "synod/store/detail/memory_record.hpp"
 #include "tests/support/catch.hpp"
 
 namespace synod::test::election {

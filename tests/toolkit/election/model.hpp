@@ -10,10 +10,10 @@
 #include <string>
 
 #include "synod/election/ballot_leader.hpp"
-#include "synod/sim/quiet_model.hpp"
-#include "synod/sim/simulation.hpp"
-#include "synod/store/crashable.hpp"
-#include "synod/store/memory_record.hpp"
+#include "synod/sim/detail/quiet_model.hpp"
+#include "synod/sim/detail/simulation.hpp"
+#include "synod/store/detail/crashable.hpp"
+#include "synod/store/detail/memory_record.hpp"
 
 namespace synod::test::election {
 

@@ -7,10 +7,10 @@
 #include <set>
 #include <string>
 
-#include "synod/base/mutant.hpp"
 #include "synod/paxos.hpp"
 #include "synod/raft.hpp"
 #include "synod/zab.hpp"
+#include "tests/mutants/mutant.hpp"
 #include "tests/support/catch.hpp"
 #include "tests/toolkit/explore/counterexample.hpp"
 #include "tests/toolkit/explore/group.hpp"

@@ -10,7 +10,7 @@
 #include <utility>
 #include <vector>
 
-#include "synod/base/random.hpp"
+#include "synod/base/detail/random.hpp"
 #include "tests/toolkit/explore/id_sets.hpp"
 #include "tests/toolkit/explore/node_graph.hpp"
 #include "tests/toolkit/explore/safety.hpp"

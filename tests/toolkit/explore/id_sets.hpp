@@ -9,7 +9,7 @@
 #include <unordered_map>
 #include <vector>
 
-#include "synod/base/random.hpp"
+#include "synod/base/detail/random.hpp"
 
 namespace synod::test::explore {
 

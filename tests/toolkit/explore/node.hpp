@@ -8,9 +8,9 @@
 #include <optional>
 #include <vector>
 
-#include "synod/consensus/fingerprint.hpp"
+#include "synod/consensus/detail/fingerprint.hpp"
 #include "synod/raft.hpp"
-#include "synod/store/crashable.hpp"
+#include "synod/store/detail/crashable.hpp"
 #include "synod/store/memory_log.hpp"
 
 namespace synod::test::explore {

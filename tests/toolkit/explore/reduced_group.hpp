@@ -16,7 +16,7 @@
 #include <unordered_map>
 #include <vector>
 
-#include "synod/base/random.hpp"
+#include "synod/base/detail/random.hpp"
 #include "tests/toolkit/explore/group.hpp"
 
 namespace synod::test::explore {

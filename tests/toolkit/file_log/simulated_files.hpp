@@ -14,11 +14,11 @@
 #include <utility>
 #include <vector>
 
-#include "synod/base/random.hpp"
-#include "synod/store/file_log/basic_file_log.hpp"
-#include "synod/store/file_log/files.hpp"
-#include "synod/store/file_log/journal.hpp"
-#include "synod/store/file_log/recovery.hpp"
+#include "synod/base/detail/random.hpp"
+#include "synod/store/detail/file_log/basic_file_log.hpp"
+#include "synod/store/detail/file_log/files.hpp"
+#include "synod/store/detail/file_log/journal.hpp"
+#include "synod/store/detail/file_log/recovery.hpp"
 
 namespace synod::test {
 

@@ -5,7 +5,7 @@
 #include <string>
 #include <variant>
 
-#include "synod/adapters/files/data_log.hpp"
+#include "synod/adapters/files/detail/data_log.hpp"
 #include "tests/packaging/compatibility/fixtures/single_register.hpp"
 #include "tests/support/stored_fixture.hpp"
 

@@ -6,10 +6,10 @@
 #include <string>
 #include <string_view>
 
-#include "synod/base/random.hpp"
-#include "synod/hash/policy.hpp"
-#include "synod/hash/xxh3.hpp"
-#include "synod/hash/xxh64.hpp"
+#include "synod/base/detail/random.hpp"
+#include "synod/hash/detail/policy.hpp"
+#include "synod/hash/detail/xxh3.hpp"
+#include "synod/hash/detail/xxh64.hpp"
 #include "tests/support/catch.hpp"
 
 using synod::hash_key;

@@ -4,7 +4,7 @@
 #include <string>
 
 #include "synod/hash/detail/private_xxhash.hpp"
-#include "synod/hash/xxh3.hpp"
+#include "synod/hash/detail/xxh3.hpp"
 #include "tests/support/catch.hpp"
 
 TEST_CASE("the hash of an input in parts is that of the whole, at every length") {

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSL-1.0
-#include "synod/hash/md5.hpp"
+#include "synod/hash/detail/md5.hpp"
 
 #include <cstdint>
 #include <cstdio>

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSL-1.0
-#include "synod/hash/policy.hpp"
+#include "synod/hash/detail/policy.hpp"
 
 #include <array>
 #include <cstddef>
@@ -9,10 +9,10 @@
 #include <string_view>
 #include <vector>
 
-#include "synod/hash/colliding.hpp"
-#include "synod/hash/xxh3.hpp"
-#include "synod/hash/xxh64.hpp"
+#include "synod/hash/detail/xxh3.hpp"
+#include "synod/hash/detail/xxh64.hpp"
 #include "tests/support/catch.hpp"
+#include "tests/support/colliding.hpp"
 
 using synod::hash_key;
 using synod::xxh3;
@@ -41,7 +41,7 @@ struct length_plus_seed {
 
 static_assert(synod::hash_policy<xxh3>);
 static_assert(synod::hash_policy<synod::xxh64>);
-static_assert(synod::hash_policy<synod::colliding<8>>);
+static_assert(synod::hash_policy<synod::test::colliding<8>>);
 static_assert(synod::hash_policy<length_plus_seed>);
 static_assert(!synod::hash_policy<throwing>);
 static_assert(!synod::hash_policy<narrow>);
@@ -92,7 +92,7 @@ TEST_CASE("a seed is no part of the text", "[hash]") {
 TEST_CASE("the colliding policy collides", "[hash]") {
   std::vector<int> met(256);
   for (int key = 0; key < 10'000; ++key) {
-    auto const hash = hash_key<synod::colliding<8>>(key);
+    auto const hash = hash_key<synod::test::colliding<8>>(key);
     REQUIRE(hash < 256);
     CHECK(hash == (hash_key<xxh3>(key) & 0xff));
     ++met[hash];

@@ -9,8 +9,8 @@
 #include <string_view>
 #include <vector>
 
-#include "synod/hash/xxh3.hpp"
-#include "synod/hash/xxh64.hpp"
+#include "synod/hash/detail/xxh3.hpp"
+#include "synod/hash/detail/xxh64.hpp"
 #include "tests/support/catch.hpp"
 #include "tests/support/testdata.hpp"
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSL-1.0
-#include "synod/machine/counter.hpp"
+#include "synod/machine/detail/counter.hpp"
 
 #include <array>
 #include <limits>

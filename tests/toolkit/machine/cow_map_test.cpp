@@ -8,9 +8,9 @@
 #include <unordered_set>
 #include <variant>
 
-#include "synod/base/random.hpp"
-#include "synod/reflect/encoding_budget.hpp"
-#include "synod/reflect/open_struct.hpp"
+#include "synod/base/detail/random.hpp"
+#include "synod/reflect/detail/encoding_budget.hpp"
+#include "synod/reflect/detail/open_struct.hpp"
 #include "tests/support/catch.hpp"
 
 namespace cow_map_test {

@@ -4,6 +4,7 @@
 
 #include <cstddef>
 #include <span>
+#include <utility>
 #include <vector>
 
 #include "synod/machine/detail/append.hpp"
@@ -34,6 +35,14 @@ inline std::vector<std::byte> without_schemas(std::span<std::byte const> command
   for (machine_version part; from.get(part); machine::detail::append(encoded, part))
     detail::drop_schema(part);
   return encoded;
+}
+
+/// The announcement of a machine without parts, as release 0.3.0 writes it.
+template <class Machine>
+std::vector<std::byte> announcement_without_names(node_id from, std::vector<node_id> nodes) {
+  std::vector<machine_version> known = typed_machine<Machine>::known_versions();
+  detail::drop_names(known[0]);
+  return detail::announcement_of(from, std::move(nodes), known);
 }
 
 }  // namespace synod::test

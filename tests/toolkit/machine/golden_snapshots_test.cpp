@@ -6,10 +6,10 @@
 #include <string>
 #include <string_view>
 
+#include "synod/machine/detail/session_nodes.hpp"
 #include "synod/machine/kv.hpp"
-#include "synod/machine/session_nodes.hpp"
 #include "synod/machine/typed_machine.hpp"
-#include "synod/replica/snapshots.hpp"
+#include "synod/replica/detail/snapshots.hpp"
 #include "synod/runtime/calls/call_adapter.hpp"
 #include "tests/support/catch.hpp"
 #include "tests/toolkit/machine/earlier_entries.hpp"
@@ -154,8 +154,8 @@ auto kv_under(std::uint32_t protocol) {
 auto typed_under(std::uint32_t protocol) {
   using typed = typed_machine<upgrade::first_program>;
   replica_of<typed> node;
-  bytes version = typed::announcement({1}, {{1}});
-  if (protocol < schema_version) version = synod::test::without_schemas(version);
+  bytes version = synod::test::announcement_without_names<upgrade::first_program>({1}, {{1}});
+  if (protocol < 10) version = synod::test::without_schemas(version);
   node.tell(command(machine::session_direct{version}));
   bytes const call = synod::test::trimmed_call<upgrade::first_program>(upgrade::add{7});
   return filled(node, protocol, call);

@@ -4,7 +4,7 @@
 #include <string>
 
 #include "synod/kv.hpp"
-#include "synod/machine/session_nodes.hpp"
+#include "synod/machine/detail/session_nodes.hpp"
 #include "synod/machine/typed_machine.hpp"
 #include "tests/support/stored_snapshot.hpp"
 #include "tests/toolkit/machine/session_script.hpp"

@@ -10,8 +10,8 @@
 #include <utility>
 #include <vector>
 
-#include "synod/hash/xxh3.hpp"
-#include "synod/machine/glob.hpp"
+#include "synod/hash/detail/xxh3.hpp"
+#include "synod/machine/detail/glob.hpp"
 #include "synod/machine/kv_more_commands.hpp"
 #include "tests/toolkit/machine/kv_script.hpp"
 

@@ -6,8 +6,8 @@
 #include <random>
 #include <vector>
 
+#include "synod/machine/detail/state_machine.hpp"
 #include "synod/machine/sessions.hpp"
-#include "synod/machine/state_machine.hpp"
 
 namespace synod::test {
 

@@ -68,31 +68,32 @@ TEST_CASE("a changed type is named with its call and member", "[layouts_lack_the
   using std::map, std::optional, std::string, std::variant, std::vector;
   namespace chrono = std::chrono;
   CHECK(verdict<int32_t, uint32_t>().find("set_value<") != string::npos);
-  expect(verdict<int32_t, uint32_t>(), "member 2 of call 0", "uint32 here, but int32");
-  expect(verdict<int32_t, int64_t>(), "member 2 of", "int64 here, but int32");
-  expect(verdict<two<int32_t, int64_t>, two<int64_t, int32_t>>(), "member 2.1 of",
+  expect(verdict<int32_t, uint32_t>(), "member value of call 0", "uint32 here, but int32");
+  expect(verdict<int32_t, int64_t>(), "member value of", "int64 here, but int32");
+  expect(verdict<two<int32_t, int64_t>, two<int64_t, int32_t>>(), "member value.first of",
          "int64 here, but int32");
-  expect(verdict<map<int32_t, int64_t>, map<int64_t, int32_t>>(), "member 2.1 of",
+  expect(verdict<map<int32_t, int64_t>, map<int64_t, int32_t>>(), "member value.1 of",
          "int64 here, but int32");
-  expect(verdict<variant<int64_t, double>, variant<double, int64_t>>(), "member 2.1 of",
+  expect(verdict<variant<int64_t, double>, variant<double, int64_t>>(), "member value.1 of",
          "double here, but int64");
-  expect(verdict<variant<int, string>, variant<int, vector<int>>>(), "member 2.2 of",
+  expect(verdict<variant<int, string>, variant<int, vector<int>>>(), "member value.2 of",
          "a vector here, but a string");
-  expect(verdict<variant<int, string>, variant<int>>(), "member 2 of",
+  expect(verdict<variant<int, string>, variant<int>>(), "member value of",
          "a 1-way variant here, but a 2-way variant");
-  expect(verdict<three_tiers, two_tiers>(), "member 2 of",
+  expect(verdict<three_tiers, two_tiers>(), "member value of",
          "an enum8 up to 1 here, but an enum8 up to 2");
-  expect(verdict<two<two<int, int>, int>, two<int, two<int, int>>>(), "member 2.1 of",
+  expect(verdict<two<two<int, int>, int>, two<int, two<int, int>>>(), "member value.first of",
          "int32 here, but a 2-member struct");
-  expect(verdict<variant<chrono::seconds>, variant<chrono::milliseconds>>(), "member 2.1 of",
+  expect(verdict<variant<chrono::seconds>, variant<chrono::milliseconds>>(), "member value.1 of",
          "a duration in 1/1000 s here, but a duration in 1/1 s");
-  expect(verdict<chrono::seconds, chrono::sys_seconds>(), "member 2 of",
+  expect(verdict<chrono::seconds, chrono::sys_seconds>(), "member value of",
          "a time in 1/1 s here, but a duration in 1/1 s");
   expect(verdict<vector<vector<optional<vector<vector<float>>>>>,
                  vector<vector<optional<vector<vector<int>>>>>>(),
-         "member 2 of", "int32 here, but float");
-  expect(verdict<tree<int32_t>, tree<uint32_t>>(), "member 2.1 of", "uint32 here, but int32");
-  expect(verdict<std::array<int, 2>, std::array<int, 3>>(), "member 2 of",
+         "member value of", "int32 here, but float");
+  expect(verdict<tree<int32_t>, tree<uint32_t>>(), "member value.value of",
+         "uint32 here, but int32");
+  expect(verdict<std::array<int, 2>, std::array<int, 3>>(), "member value of",
          "an array of 3 here, but an array of 2");
 }
 
@@ -105,10 +106,10 @@ struct two_calls {
 TEST_CASE("the order of calls, responses and the state are compared too") {
   using call = set_value<int>;
   expect(machine_verdict<two_calls<int32_t, uint32_t>, two_calls<uint32_t, int32_t>>(),
-         "member 2 of call 0", "uint32 here, but int32");
+         "member value of call 0", "uint32 here, but int32");
   expect(machine_verdict<holder<call>, holder<call, float>>(), "the response to call 0",
          "float here, but int32");
-  expect(machine_verdict<holder<call>, holder<call, int, uint32_t>>(), "member 1 of the state",
+  expect(machine_verdict<holder<call>, holder<call, int, uint32_t>>(), "member state of the state",
          "uint32 here, but int32");
 }
 

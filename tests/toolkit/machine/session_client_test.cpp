@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: BSL-1.0
-#include "synod/machine/session_client.hpp"
+#include "synod/machine/detail/session_client.hpp"
 
 #include <concepts>
 #include <optional>
 #include <random>
 #include <vector>
 
-#include "synod/machine/kv_commands.hpp"
+#include "synod/machine/detail/kv_commands.hpp"
 #include "tests/support/catch.hpp"
 #include "tests/toolkit/machine/session_script.hpp"
 

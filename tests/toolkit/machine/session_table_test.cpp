@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: BSL-1.0
 // The table of sessions beside ordered containers of the standard library.
-#include "synod/machine/session_table.hpp"
+#include "synod/machine/detail/session_table.hpp"
 
 #include <map>
 #include <random>

@@ -6,7 +6,7 @@
 
 #include "synod/kv.hpp"
 #include "synod/machine.hpp"
-#include "synod/machine/session_nodes.hpp"
+#include "synod/machine/detail/session_nodes.hpp"
 #include "tests/support/catch.hpp"
 #include "tests/toolkit/machine/kv_script.hpp"
 #include "tests/toolkit/machine/laws.hpp"

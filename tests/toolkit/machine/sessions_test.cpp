@@ -6,7 +6,7 @@
 #include <random>
 #include <vector>
 
-#include "synod/machine/session_nodes.hpp"
+#include "synod/machine/detail/session_nodes.hpp"
 #include "tests/support/catch.hpp"
 #include "tests/toolkit/machine/session_script.hpp"
 

@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-#include "synod/machine/agreed_version.hpp"
+#include "synod/machine/detail/agreed_version.hpp"
 #include "synod/machine/sessions.hpp"
 #include "synod/machine/typed_machine.hpp"
 #include "tests/support/catch.hpp"

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: BSL-1.0
 // Quorums of different sizes for the two phases, where it matters who votes.
-#include "synod/quorum/quorum_rule.hpp"
+#include "synod/quorum/detail/quorum_rule.hpp"
 
 #include "synod/quorum/flexible.hpp"
 #include "synod/quorum/weighted.hpp"

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: BSL-1.0
-#include "synod/net/loopback.hpp"
+#include "synod/net/detail/loopback.hpp"
 
 #include <array>
 #include <string>
 
-#include "synod/replica/transport.hpp"
+#include "synod/replica/detail/transport.hpp"
 #include "tests/support/catch.hpp"
 
 using namespace synod;

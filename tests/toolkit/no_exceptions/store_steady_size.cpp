@@ -5,7 +5,7 @@
 #include <cstdio>
 #include <vector>
 
-#include "synod/base/random.hpp"
+#include "synod/base/detail/random.hpp"
 #include "synod/store/memory_log.hpp"
 #include "tests/support/granted_allocations.hpp"
 

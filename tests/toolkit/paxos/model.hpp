@@ -13,10 +13,10 @@
 #include <vector>
 
 #include "synod/paxos/single_decree.hpp"
-#include "synod/sim/quiet_model.hpp"
-#include "synod/sim/simulation.hpp"
-#include "synod/store/crashable.hpp"
-#include "synod/store/memory_record.hpp"
+#include "synod/sim/detail/quiet_model.hpp"
+#include "synod/sim/detail/simulation.hpp"
+#include "synod/store/detail/crashable.hpp"
+#include "synod/store/detail/memory_record.hpp"
 #include "synod/text.hpp"
 
 namespace synod::test::paxos {

@@ -7,10 +7,10 @@
 #include <optional>
 #include <vector>
 
-#include "synod/consensus/log_protocol.hpp"
+#include "synod/consensus/detail/log_protocol.hpp"
 #include "synod/paxos/single_decree.hpp"
 #include "synod/quorum/flexible.hpp"
-#include "synod/store/memory_record.hpp"
+#include "synod/store/detail/memory_record.hpp"
 #include "tests/support/catch.hpp"
 
 using namespace synod;

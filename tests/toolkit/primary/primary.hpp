@@ -14,16 +14,16 @@
 #include <optional>
 #include <span>
 
-#include "synod/base/ids.hpp"
+#include "synod/base/detail/ids.hpp"
+#include "synod/base/detail/time.hpp"
 #include "synod/base/result.hpp"
-#include "synod/base/time.hpp"
-#include "synod/consensus/durability.hpp"
-#include "synod/consensus/durable_index.hpp"
-#include "synod/consensus/fingerprint.hpp"
+#include "synod/consensus/detail/durability.hpp"
+#include "synod/consensus/detail/durable_index.hpp"
+#include "synod/consensus/detail/fingerprint.hpp"
+#include "synod/consensus/detail/log_protocol.hpp"
+#include "synod/consensus/detail/protocol.hpp"
+#include "synod/consensus/detail/sealed.hpp"
 #include "synod/consensus/log.hpp"
-#include "synod/consensus/log_protocol.hpp"
-#include "synod/consensus/protocol.hpp"
-#include "synod/consensus/sealed.hpp"
 #include "synod/quorum/commit_index.hpp"
 #include "synod/quorum/majority.hpp"
 

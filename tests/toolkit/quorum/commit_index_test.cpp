@@ -7,7 +7,7 @@
 #include <random>
 #include <vector>
 
-#include "synod/base/time.hpp"
+#include "synod/base/detail/time.hpp"
 #include "synod/quorum.hpp"
 #include "synod/quorum/grid.hpp"
 #include "tests/support/catch.hpp"

@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "synod/quorum.hpp"
-#include "synod/quorum/description.hpp"
+#include "synod/quorum/detail/description.hpp"
 #include "synod/quorum/membership.hpp"
 #include "synod/reflect.hpp"
 #include "synod/text.hpp"

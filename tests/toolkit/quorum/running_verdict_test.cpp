@@ -8,7 +8,7 @@
 #include <string_view>
 #include <vector>
 
-#include "synod/base/random.hpp"
+#include "synod/base/detail/random.hpp"
 #include "synod/quorum.hpp"
 #include "synod/quorum/typed_tally.hpp"
 #include "tests/support/catch.hpp"

@@ -7,7 +7,7 @@
 #include <optional>
 #include <vector>
 
-#include "synod/base/random.hpp"
+#include "synod/base/detail/random.hpp"
 #include "synod/quorum/quorum_expression.hpp"
 #include "synod/quorum/value_tally.hpp"
 #include "tests/support/catch.hpp"

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSL-1.0
-// The contract of consensus/protocol.hpp, kept by Raft.
+// The contract of consensus/detail/protocol.hpp, kept by Raft.
 #include <concepts>
 #include <type_traits>
 

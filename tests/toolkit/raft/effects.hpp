@@ -9,7 +9,7 @@
 #include <string>
 #include <vector>
 
-#include "synod/consensus/log_protocol.hpp"
+#include "synod/consensus/detail/log_protocol.hpp"
 #include "synod/consensus/payload.hpp"
 #include "tests/toolkit/consensus/confirming.hpp"
 

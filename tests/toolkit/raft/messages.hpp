@@ -4,8 +4,8 @@
 
 #include <cstdint>
 
+#include "synod/raft/detail/print.hpp"
 #include "synod/raft/message.hpp"
-#include "synod/raft/print.hpp"
 
 namespace synod::test {
 

@@ -6,7 +6,7 @@
 #include <utility>
 #include <vector>
 
-#include "synod/base/random.hpp"
+#include "synod/base/detail/random.hpp"
 #include "tests/toolkit/raft/group.hpp"
 
 using namespace synod;

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSL-1.0
-#include "synod/reflect/chunk_writer.hpp"
+#include "synod/reflect/detail/chunk_writer.hpp"
 
 #include <algorithm>
 #include <array>

@@ -17,7 +17,7 @@
 #include <vector>
 
 #include "synod/reflect.hpp"
-#include "synod/reflect/open_struct.hpp"
+#include "synod/reflect/detail/open_struct.hpp"
 #include "tests/support/catch.hpp"
 #include "tests/toolkit/reflect/samples.hpp"
 

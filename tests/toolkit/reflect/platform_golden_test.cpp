@@ -11,11 +11,11 @@
 #include <variant>
 #include <vector>
 
-#include "synod/hash/policy.hpp"
-#include "synod/hash/xxh3.hpp"
+#include "synod/hash/detail/policy.hpp"
+#include "synod/hash/detail/xxh3.hpp"
 #include "synod/raft/description.hpp"
 #include "synod/reflect.hpp"
-#include "synod/reflect/open_struct.hpp"
+#include "synod/reflect/detail/open_struct.hpp"
 #include "tests/support/catch.hpp"
 
 namespace {

@@ -13,8 +13,8 @@
 #include <vector>
 
 #include "synod/consensus/payload.hpp"
-#include "synod/machine/state_machine.hpp"
-#include "synod/replica/answer.hpp"
+#include "synod/machine/detail/state_machine.hpp"
+#include "synod/replica/detail/answer.hpp"
 
 namespace synod::test {
 

@@ -4,7 +4,7 @@
 #include <deque>
 #include <map>
 
-#include "synod/base/random.hpp"
+#include "synod/base/detail/random.hpp"
 #include "synod/raft.hpp"
 #include "synod/replica.hpp"
 #include "tests/support/catch.hpp"

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <map>
 
-#include "synod/machine/blocking.hpp"
+#include "synod/machine/detail/blocking.hpp"
 #include "tests/toolkit/replica/stage.hpp"
 
 using namespace synod;
@@ -147,16 +147,28 @@ TEST_CASE_METHOD(reader, "a snapshot wakes all keyed queries", "[snapshot_wakes_
   CHECK(hears.answers == std::vector{response(1, "there")});
 }
 
-TEST_CASE("a query beyond max_keyed_bytes is rerun after every command") {
+TEST_CASE("of the queries beyond max_keyed_bytes, 128 are rerun, and the rest returned in time") {
   reader full{{.max_keyed_bytes = 400}};
-  for (std::uint64_t const id : {1u, 2u}) {
+  for (std::uint64_t id = 1; id <= 130; ++id) {
     full.watch(id);
     full.grant(1);
   }
-  CHECK(full.node->counters().keyed_overflows == 1);
+  CHECK(full.node->counters().keyed_overflows == 129);
   full.receive_entry();
   full.hear(2, shows_itself(1, at{2, 1}, 2));
-  CHECK(full.hears.answers == std::vector{response(2, "there")});
+  REQUIRE(full.hears.answers.size() == 128);
+  CHECK(full.hears.answers.back() == response(129, "there"));
+  full.pass_period();
+  REQUIRE(full.hears.answers.size() == 129);
+  CHECK(full.hears.answers.back().what == outcome::pending);
+}
+
+TEST_CASE("only a wait for the locks of a transaction is marked as such") {
+  synod::detail::wait_recorder waits;
+  wait_on("entry");
+  CHECK_FALSE(waits.awaits_locks);
+  wait_on(synod::detail::lock_tickets, 7);
+  CHECK(waits.awaits_locks);
 }
 
 TEST_CASE("commit notices wait for an append, unless the follower has active waiters") {

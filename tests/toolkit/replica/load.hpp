@@ -10,7 +10,7 @@
 #include <map>
 #include <vector>
 
-#include "synod/base/random.hpp"
+#include "synod/base/detail/random.hpp"
 #include "synod/raft.hpp"
 #include "synod/replica.hpp"
 #include "tests/support/catch.hpp"

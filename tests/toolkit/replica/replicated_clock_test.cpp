@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: BSL-1.0
 // The estimate of the replicated time.
-#include "synod/replica/replicated_time.hpp"
+#include "synod/replica/detail/replicated_time.hpp"
 
 #include "tests/support/catch.hpp"
 

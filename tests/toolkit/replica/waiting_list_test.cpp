@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: BSL-1.0
 // Who waits for which entry, against a dumb list.
-#include "synod/replica/waiting_list.hpp"
+#include "synod/replica/detail/waiting_list.hpp"
 
 #include <algorithm>
 #include <tuple>
 #include <vector>
 
-#include "synod/base/random.hpp"
+#include "synod/base/detail/random.hpp"
 #include "tests/support/catch.hpp"
 
 using namespace synod;

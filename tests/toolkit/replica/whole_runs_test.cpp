@@ -4,9 +4,9 @@
 #include <cstdint>
 #include <vector>
 
-#include "synod/base/random.hpp"
-#include "synod/net/loopback.hpp"
-#include "synod/replica/waiting_list.hpp"
+#include "synod/base/detail/random.hpp"
+#include "synod/net/detail/loopback.hpp"
+#include "synod/replica/detail/waiting_list.hpp"
 #include "tests/support/catch.hpp"
 
 namespace {

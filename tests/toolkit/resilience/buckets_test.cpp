@@ -4,7 +4,7 @@
 #include <limits>
 #include <vector>
 
-#include "synod/base/random.hpp"
+#include "synod/base/detail/random.hpp"
 #include "synod/resilience/bulkhead.hpp"
 #include "synod/resilience/leaky_bucket.hpp"
 #include "synod/resilience/token_bucket.hpp"

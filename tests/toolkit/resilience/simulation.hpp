@@ -10,7 +10,7 @@
 #include <utility>
 #include <vector>
 
-#include "synod/base/time.hpp"
+#include "synod/base/detail/time.hpp"
 #include "synod/resilience/resilient.hpp"
 
 namespace synod::test {

@@ -10,7 +10,7 @@
 #include <string_view>
 #include <vector>
 
-#include "synod/base/random.hpp"
+#include "synod/base/detail/random.hpp"
 #include "synod/ring/anchor.hpp"
 #include "tests/support/catch.hpp"
 #include "tests/toolkit/ring/laws.hpp"

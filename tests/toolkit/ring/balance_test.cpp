@@ -6,6 +6,7 @@
 
 #include "synod/ring.hpp"
 #include "tests/support/catch.hpp"
+#include "tests/support/colliding.hpp"
 #include "tests/toolkit/ring/models.hpp"
 
 using namespace synod::test;
@@ -40,10 +41,10 @@ TEST_CASE("shares are exact", "[ring][balance][model]") {
   std::vector<synod::ring_node> const nodes{{"a"}, {"b", 0.5}, {"c", 2.0}, {"d", 0.001}};
   shares_are_the_models<synod::xxh3>(nodes);
   shares_are_the_models<synod::xxh64>(nodes);
-  shares_are_the_models<synod::colliding<8>>(nodes);
-  shares_are_the_models<synod::colliding<1>>(nodes);  // some nodes own nothing at all
+  shares_are_the_models<synod::test::colliding<8>>(nodes);
+  shares_are_the_models<synod::test::colliding<1>>(nodes);  // some nodes own nothing at all
   shares_are_the_models<synod::xxh3>({{"alone", 0.001}});
-  shares_are_the_models<synod::colliding<1>>({{"alone"}});
+  shares_are_the_models<synod::test::colliding<1>>({{"alone"}});
 }
 
 TEST_CASE("a share is what a node gets of many keys", "[ring][balance]") {

@@ -10,7 +10,7 @@
 #include <utility>
 #include <vector>
 
-#include "synod/base/random.hpp"
+#include "synod/base/detail/random.hpp"
 #include "synod/ring.hpp"
 #include "tests/support/catch.hpp"
 #include "tests/toolkit/ring/models.hpp"

@@ -6,9 +6,10 @@
 #include <string>
 #include <vector>
 
-#include "synod/base/random.hpp"
+#include "synod/base/detail/random.hpp"
 #include "synod/ring.hpp"
 #include "tests/support/catch.hpp"
+#include "tests/support/colliding.hpp"
 #include "tests/toolkit/ring/models.hpp"
 
 using namespace synod::test;
@@ -16,7 +17,7 @@ using namespace synod::test;
 namespace {
 
 using ordinary = synod::hash_ring;
-using crowded = synod::basic_hash_ring<synod::colliding<8>>;
+using crowded = synod::basic_hash_ring<synod::test::colliding<8>>;
 
 // Random names and weights, 1 to 64 nodes.
 std::vector<synod::ring_node> random_nodes(synod::splitmix64& random) {

@@ -8,7 +8,7 @@
 #include <string_view>
 #include <vector>
 
-#include "synod/base/random.hpp"
+#include "synod/base/detail/random.hpp"
 #include "synod/ring.hpp"
 #include "synod/ring/copies.hpp"
 #include "synod/ring/ketama.hpp"
@@ -16,6 +16,7 @@
 #include "synod/ring/static_ring.hpp"
 #include "synod/ring/token_ring.hpp"
 #include "tests/support/catch.hpp"
+#include "tests/support/colliding.hpp"
 #include "tests/toolkit/ring/models.hpp"
 
 using namespace synod::test;
@@ -99,7 +100,7 @@ std::vector<synod::ring_node> some_nodes(synod::splitmix64& random) {
 TEST_CASE("copies are the differences of replica sets",
           "[ring][copies][model][copies_joined_by_target][copies_by_place]") {
   synod::splitmix64 random{11};
-  using crowded = synod::basic_hash_ring<synod::colliding<5>>;
+  using crowded = synod::basic_hash_ring<synod::test::colliding<5>>;
   for (int round = 0; round < 60; ++round) {
     auto const old_nodes = some_nodes(random);
     auto const new_nodes = some_nodes(random);

@@ -6,7 +6,7 @@
 #include <utility>
 #include <vector>
 
-#include "synod/base/random.hpp"
+#include "synod/base/detail/random.hpp"
 #include "synod/ring/bounded.hpp"
 #include "synod/ring/hash_ring.hpp"
 #include "synod/ring/jump.hpp"

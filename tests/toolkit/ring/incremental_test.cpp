@@ -7,9 +7,11 @@
 #include <utility>
 #include <vector>
 
-#include "synod/base/random.hpp"
+#include "synod/base/detail/random.hpp"
 #include "synod/ring.hpp"
 #include "tests/support/catch.hpp"
+#include "tests/support/colliding.hpp"
+#include "tests/support/placed_nodes.hpp"
 #include "tests/toolkit/ring/models.hpp"
 
 using namespace synod::test;
@@ -133,10 +135,10 @@ TEST_CASE("a ring that lived through changes is the one made of its nodes",
   SECTION("of more nodes than 16 bits name") { lives_through<synod::xxh3>(7, 70'000, 3, 40, true); }
   SECTION("where many points share each place") { lives_through<coarse>(8, 100, 160, 200, false); }
   SECTION("where points collide here and there") {
-    lives_through<synod::colliding<60>>(5, 100, 160, 100, true);
+    lives_through<synod::test::colliding<60>>(5, 100, 160, 100, true);
   }
   SECTION("where all points are in one bucket") {
-    lives_through<synod::colliding<8>>(6, 60, 160, 60, true);
+    lives_through<synod::test::colliding<8>>(6, 60, 160, 60, true);
   }
 }
 

@@ -6,7 +6,7 @@
 #include <cstdint>
 #include <vector>
 
-#include "synod/base/random.hpp"
+#include "synod/base/detail/random.hpp"
 #include "synod/ring/jump_back.hpp"
 #include "tests/support/catch.hpp"
 #include "tests/support/violation.hpp"

@@ -11,9 +11,8 @@
 #include <tuple>
 #include <vector>
 
-#include "synod/base/random.hpp"
-#include "synod/hash/colliding.hpp"
-#include "synod/hash/xxh3.hpp"
+#include "synod/base/detail/random.hpp"
+#include "synod/hash/detail/xxh3.hpp"
 #include "synod/ring/anchor.hpp"
 #include "synod/ring/hash_ring.hpp"
 #include "synod/ring/jump.hpp"
@@ -22,6 +21,7 @@
 #include "synod/ring/rendezvous.hpp"
 #include "synod/ring/thinned_ring.hpp"
 #include "synod/ring/token_ring.hpp"
+#include "tests/support/colliding.hpp"
 
 namespace synod::test {
 

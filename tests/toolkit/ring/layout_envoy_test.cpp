@@ -12,6 +12,7 @@
 #include "synod/ring.hpp"
 #include "synod/ring/envoy_ring.hpp"
 #include "tests/support/catch.hpp"
+#include "tests/support/colliding.hpp"
 #include "tests/toolkit/ring/vector_rows.hpp"
 
 using synod::envoy_ring;
@@ -171,7 +172,7 @@ TEST_CASE("more hosts than points leave hosts without one", "[ring][envoy]") {
 
 // XXH64 of all texts to one of four numbers.
 TEST_CASE("of points that fall together, that of the first host owns", "[ring][envoy]") {
-  using ring = synod::basic_envoy_ring<synod::colliding<2, synod::xxh64>>;
+  using ring = synod::basic_envoy_ring<synod::test::colliding<2, synod::xxh64>>;
   auto const ab = ring::make({{"a"}, {"b"}}, {64, 64}).value();
   auto const ba = ring::make({{"b"}, {"a"}}, {64, 64}).value();
   CHECK(ab.point_count() == 64);

@@ -9,10 +9,11 @@
 #include <string>
 #include <vector>
 
-#include "synod/base/random.hpp"
+#include "synod/base/detail/random.hpp"
 #include "synod/ring.hpp"
 #include "synod/ring/detail/line_batch.hpp"
 #include "tests/support/catch.hpp"
+#include "tests/support/placed_nodes.hpp"
 #include "tests/toolkit/ring/models.hpp"
 
 using namespace synod::test;

@@ -12,9 +12,9 @@
 #include <string_view>
 #include <vector>
 
-#include "synod/base/random.hpp"
-#include "synod/hash/colliding.hpp"
+#include "synod/base/detail/random.hpp"
 #include "tests/support/catch.hpp"
+#include "tests/support/colliding.hpp"
 #include "tests/toolkit/ring/models.hpp"
 #include "tests/toolkit/ring/vector_rows.hpp"
 
@@ -194,10 +194,10 @@ TEST_CASE("the order in which nodes are given never shows", "[ring][maglev]") {
 }
 
 TEST_CASE("nodes whose permutations are equal share the slots", "[ring][maglev]") {
-  using table = synod::basic_maglev<synod::colliding<1>>;
+  using table = synod::basic_maglev<synod::test::colliding<1>>;
   auto const given = named_nodes(20);
   auto const made = table::make(given, {101}).value();
-  CHECK(differences(made, filled_turn_by_turn<synod::colliding<1>>(given, 101)) == 0);
+  CHECK(differences(made, filled_turn_by_turn<synod::test::colliding<1>>(given, 101)) == 0);
   for (auto const& node : made.balance()) CHECK((node.points == 5 || node.points == 6));
 }
 

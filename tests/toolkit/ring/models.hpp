@@ -14,6 +14,7 @@
 #include <vector>
 
 #include "synod/ring.hpp"
+#include "tests/support/placed_nodes.hpp"
 
 namespace synod::test {
 

@@ -15,13 +15,14 @@
 #include <string_view>
 #include <vector>
 
-#include "synod/base/random.hpp"
+#include "synod/base/detail/random.hpp"
 #include "synod/ring.hpp"
 #include "synod/ring/maglev.hpp"
 #include "synod/ring/rendezvous.hpp"
 #include "synod/ring/thinned_ring.hpp"
 #include "synod/ring/token_ring.hpp"
 #include "tests/support/catch.hpp"
+#include "tests/support/placed_nodes.hpp"
 
 using synod::basic_hash_ring;
 using synod::basic_ring_node;

@@ -5,9 +5,11 @@
 #include <string>
 #include <vector>
 
-#include "synod/base/random.hpp"
+#include "synod/base/detail/random.hpp"
 #include "synod/ring.hpp"
 #include "tests/support/catch.hpp"
+#include "tests/support/colliding.hpp"
+#include "tests/support/placed_nodes.hpp"
 #include "tests/toolkit/ring/models.hpp"
 
 using namespace synod::test;
@@ -91,9 +93,9 @@ TEST_CASE("owners are those of the definition", "[ring][owner][model]") {
   std::vector<synod::ring_node> const nodes{{"n1"}, {"n2", 0.5}, {"n3", 3.0}, {"n4", 0.001}};
   owners_are_the_models<synod::xxh3>(nodes);
   owners_are_the_models<synod::xxh64>(nodes);
-  owners_are_the_models<synod::colliding<8>>(nodes);
-  owners_are_the_models<synod::colliding<1>>(nodes);
-  owners_are_the_models<synod::colliding<60>>(nodes);
+  owners_are_the_models<synod::test::colliding<8>>(nodes);
+  owners_are_the_models<synod::test::colliding<1>>(nodes);
+  owners_are_the_models<synod::test::colliding<60>>(nodes);
 }
 
 TEST_CASE("owners of random rings of every small size", "[ring][owner][model]") {
@@ -107,7 +109,7 @@ TEST_CASE("owners of random rings of every small size", "[ring][owner][model]") 
       left -= some;
     }
     owners_are_the_models<synod::xxh3>(nodes);
-    owners_are_the_models<synod::colliding<4>>(nodes);
+    owners_are_the_models<synod::test::colliding<4>>(nodes);
   }
 }
 

@@ -8,13 +8,14 @@
 #include <utility>
 #include <vector>
 
-#include "synod/base/random.hpp"
+#include "synod/base/detail/random.hpp"
 #include "synod/ring.hpp"
 #include "synod/ring/envoy_ring.hpp"
 #include "synod/ring/ketama.hpp"
 #include "synod/ring/static_ring.hpp"
 #include "synod/ring/token_ring.hpp"
 #include "tests/support/catch.hpp"
+#include "tests/support/colliding.hpp"
 #include "tests/toolkit/ring/models.hpp"
 
 using namespace synod::test;
@@ -140,7 +141,7 @@ TEST_CASE("a plan is the definition's", "[ring][plan][model][plan_ends_one_early
     auto const new_nodes = some(10);
     CAPTURE(round);
     plan_is_the_definitions(hash_ring::make(old_nodes).value(), hash_ring::make(new_nodes).value());
-    using crowded = synod::basic_hash_ring<synod::colliding<8>>;
+    using crowded = synod::basic_hash_ring<synod::test::colliding<8>>;
     plan_is_the_definitions(crowded::make(old_nodes).value(), crowded::make(new_nodes).value());
   }
 }

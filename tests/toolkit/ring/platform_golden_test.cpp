@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-#include "synod/base/random.hpp"
+#include "synod/base/detail/random.hpp"
 #include "synod/ring.hpp"
 #include "synod/ring/anchor.hpp"
 #include "synod/ring/envoy_ring.hpp"

@@ -7,9 +7,10 @@
 #include <string_view>
 #include <vector>
 
-#include "synod/base/random.hpp"
+#include "synod/base/detail/random.hpp"
 #include "synod/ring/rendezvous.hpp"
 #include "tests/support/catch.hpp"
+#include "tests/support/colliding.hpp"
 #include "tests/toolkit/ring/laws.hpp"
 
 using namespace synod::test;
@@ -133,19 +134,19 @@ TEST_CASE("owners and orders are by definition", "[ring][rendezvous][model]") {
     CAPTURE(count);
     orders_are_by_definition<synod::xxh3>(some_nodes<rendezvous>(count), 300);
     orders_are_by_definition<synod::xxh3>(weighted(count), 300);
-    orders_are_by_definition<synod::colliding<3>>(some_nodes<rendezvous>(count), 300);
-    orders_are_by_definition<synod::colliding<3>>(weighted(count), 300);
+    orders_are_by_definition<synod::test::colliding<3>>(some_nodes<rendezvous>(count), 300);
+    orders_are_by_definition<synod::test::colliding<3>>(weighted(count), 300);
   }
 }
 
 // clohfink/RendezvousHash#1: what decided a tie was which node came first into a list.
 TEST_CASE("equal scores go to the smaller name", "[ring][rendezvous][rendezvous_tie_by_position]") {
-  using one_hash = synod::basic_rendezvous<synod::colliding<1>>;
+  using one_hash = synod::basic_rendezvous<synod::test::colliding<1>>;
   std::vector<rendezvous::node> const nodes{{"d"}, {"a"}, {"c"}, {"b"}, {"e"}};
   auto const placement = one_hash::make(nodes).value();
   std::size_t wrong = 0;
   for (std::uint64_t hash = 0; hash < 2; ++hash) {
-    auto const right = by_definition<synod::colliding<1>>(nodes, hash);
+    auto const right = by_definition<synod::test::colliding<1>>(nodes, hash);
     wrong += placement.owner_of(hash) != right.front();
   }
   CHECK(wrong == 0);

@@ -9,6 +9,7 @@
 
 #include "synod/ring.hpp"
 #include "tests/support/catch.hpp"
+#include "tests/support/colliding.hpp"
 #include "tests/toolkit/ring/models.hpp"
 
 using namespace synod::test;
@@ -99,8 +100,8 @@ TEST_CASE("no replicas, and replicas of no nodes", "[ring][replicas]") {
 TEST_CASE("replica sets are those of the definition", "[ring][replicas][model]") {
   std::vector<synod::ring_node> const few{{"a"}, {"b", 0.3}, {"c", 2.0}, {"d", 0.001}};
   walks_are_the_models<synod::xxh3>(few);
-  walks_are_the_models<synod::colliding<8>>(few);
-  walks_are_the_models<synod::colliding<1>>(few);
+  walks_are_the_models<synod::test::colliding<8>>(few);
+  walks_are_the_models<synod::test::colliding<1>>(few);
 }
 
 // Beyond 16 nodes a walk no longer remembers but looks back.
@@ -111,7 +112,7 @@ TEST_CASE("long walks are those of the definition", "[ring][replicas][model]") {
     for (int i = 0; i < count; ++i)
       nodes.push_back({"n" + std::to_string(i), weight_of(5 + i % 7)});
     walks_are_the_models<synod::xxh3>(nodes);
-    walks_are_the_models<synod::colliding<5>>(nodes);
+    walks_are_the_models<synod::test::colliding<5>>(nodes);
   }
 }
 

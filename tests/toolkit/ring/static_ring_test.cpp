@@ -10,9 +10,10 @@
 #include <string_view>
 #include <vector>
 
-#include "synod/base/random.hpp"
+#include "synod/base/detail/random.hpp"
 #include "synod/ring.hpp"
 #include "tests/support/catch.hpp"
+#include "tests/support/colliding.hpp"
 #include "tests/toolkit/ring/models.hpp"
 
 using synod::errc;
@@ -136,10 +137,10 @@ TEST_CASE("a static ring places as the hash ring does, for any nodes", "[ring][s
 TEST_CASE("a static ring keeps points that collide, in order of their nodes", "[ring][static]") {
   // Eight bits: the buckets are crowded and lines do not answer. Two: one bucket has them all.
   std::vector<synod::ring_node> const nodes{{"c"}, {"a"}, {"b"}, {"d", 0.5}};
-  check_equal(synod::basic_static_ring<4, 600, synod::colliding<8>>::make(nodes).value(),
-              synod::basic_hash_ring<synod::colliding<8>>::make(nodes).value());
-  check_equal(synod::basic_static_ring<4, 600, synod::colliding<2>>::make(nodes).value(),
-              synod::basic_hash_ring<synod::colliding<2>>::make(nodes).value());
+  check_equal(synod::basic_static_ring<4, 600, synod::test::colliding<8>>::make(nodes).value(),
+              synod::basic_hash_ring<synod::test::colliding<8>>::make(nodes).value());
+  check_equal(synod::basic_static_ring<4, 600, synod::test::colliding<2>>::make(nodes).value(),
+              synod::basic_hash_ring<synod::test::colliding<2>>::make(nodes).value());
 }
 
 TEST_CASE("points that the script puts at both ends and together", "[ring][static]") {

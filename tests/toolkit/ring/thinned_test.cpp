@@ -10,10 +10,11 @@
 #include <string_view>
 #include <vector>
 
-#include "synod/base/random.hpp"
+#include "synod/base/detail/random.hpp"
 #include "synod/ring.hpp"
 #include "synod/ring/movement.hpp"
 #include "tests/support/catch.hpp"
+#include "tests/support/colliding.hpp"
 #include "tests/toolkit/ring/models.hpp"
 
 using namespace synod::test;
@@ -88,7 +89,7 @@ TEST_CASE("a key belongs to the first point that it sees",
   places_as_defined<synod::xxh3, 128>(nodes);
   places_as_defined<synod::xxh3, 2>(nodes);
   places_as_defined<synod::xxh64, 16>(nodes);
-  places_as_defined<synod::colliding<8>, 32>(nodes);
+  places_as_defined<synod::test::colliding<8>, 32>(nodes);
   places_as_defined<synod::xxh3, 1024>(nodes);
   places_as_defined<synod::xxh3, 128>({{"alone", 0.001}});
   places_as_defined<synod::xxh3, 1024>({{"a", 0.01}, {"b", 0.01}, {"c", 0.01}});

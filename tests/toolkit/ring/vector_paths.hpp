@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSL-1.0
-// Forces each vector path that this CPU supports.
+// Forces each vector path that this CPU supports, in a build with the mutants (tests/mutants).
 #pragma once
 
 #include "synod/ring/detail/vector_path.hpp"
@@ -8,6 +8,7 @@
 namespace synod::test {
 
 void on_each_path(auto const& check) {
+#if defined(SYNOD_PATCHED)
   using detail::vector_path;
   struct restorer {  // NOLINT(*-special-member-functions)
     ~restorer() { detail::widest_vector_path = vector_path::avx512; }
@@ -19,6 +20,9 @@ void on_each_path(auto const& check) {
     INFO("lanes: " << static_cast<int>(path));
     check();
   }
+#else
+  check();
+#endif
 }
 
 }  // namespace synod::test

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: BSL-1.0
-#include "synod/store/entry_table.hpp"
+#include "synod/store/detail/entry_table.hpp"
 
 #include <algorithm>
 #include <optional>
 #include <vector>
 
-#include "synod/base/random.hpp"
+#include "synod/base/detail/random.hpp"
 #include "tests/support/catch.hpp"
 
 using namespace synod;

@@ -9,7 +9,7 @@
 #include <span>
 #include <vector>
 
-#include "synod/store/crashable.hpp"
+#include "synod/store/detail/crashable.hpp"
 #include "synod/store/memory_log.hpp"
 
 namespace synod::test {

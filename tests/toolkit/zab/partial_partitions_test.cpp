@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: BSL-1.0
 // Networks in which some pairs of nodes have lost each other, as in Ng, Haridi and Carbone,
 // "Omni-Paxos: Breaking the Barriers of Partial Connectivity" (2023): who finds a leader?
-// docs/algorithm-benchmarks.md has these outcomes beside those of the authors.
+// docs/benchmarks.md has these outcomes beside those of the authors.
 #include <algorithm>
 
 #include "tests/toolkit/multi_paxos/protocols.hpp"

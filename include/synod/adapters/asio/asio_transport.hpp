@@ -14,19 +14,19 @@
 #include <utility>
 #include <vector>
 
-#include "synod/base/abi.hpp"
-#include "synod/base/contract.hpp"
+#include "synod/base/detail/abi.hpp"
+#include "synod/base/detail/contract.hpp"
 #include "synod/raft/description.hpp"
-#include "synod/replica/forwarded_request.hpp"
-#include "synod/replica/transport.hpp"
+#include "synod/replica/detail/forwarded_request.hpp"
+#include "synod/replica/detail/transport.hpp"
 #include "synod/runtime/asio/loopback_check.hpp"
 #include "synod/runtime/asio/node_runner.hpp"
 #include "synod/runtime/plain/peer_table.hpp"
+#include "synod/wire/detail/peer_address.hpp"
+#include "synod/wire/detail/peer_handler.hpp"
+#include "synod/wire/detail/peer_hello.hpp"
 #include "synod/wire/detail/peer_hooks.hpp"
-#include "synod/wire/peer_address.hpp"
-#include "synod/wire/peer_handler.hpp"
-#include "synod/wire/peer_hello.hpp"
-#include "synod/wire/peer_options.hpp"
+#include "synod/wire/detail/peer_options.hpp"
 
 namespace synod::inline SYNOD_ABI::adapters {
 
@@ -74,7 +74,7 @@ class asio_transport {
   /// `peer_options::trusts_network`.
   [[nodiscard]] std::optional<std::string> listen(peer_address const& at) {
     if (hub_->options().encryption == nullptr && !hub_->options().trusts_network &&
-        !runtime::is_loopback(runner_->loop(), at))
+        !runtime::is_loopback(at))
       return runtime::open_listener_text(at, "`encryption`");
     return synod::detail::error_text(hub_->listen(at));
   }

@@ -9,11 +9,11 @@
 #include <type_traits>
 #include <utility>
 
-#include "synod/adapters/asio/call_attempt.hpp"
-#include "synod/adapters/asio/call_error.hpp"
-#include "synod/adapters/asio/call_group.hpp"
+#include "synod/adapters/asio/detail/call_attempt.hpp"
+#include "synod/adapters/asio/detail/call_error.hpp"
+#include "synod/adapters/asio/detail/call_group.hpp"
 #include "synod/adapters/asio/detail/running_call.hpp"
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/resilience.hpp"
 
 namespace synod::inline SYNOD_ABI::adapters {

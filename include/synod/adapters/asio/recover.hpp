@@ -15,13 +15,13 @@
 #include <string_view>
 #include <system_error>
 
-#include "synod/adapters/files/data_log.hpp"
-#include "synod/adapters/random_bits.hpp"
-#include "synod/base/abi.hpp"
+#include "synod/adapters/detail/random_bits.hpp"
+#include "synod/adapters/files/detail/data_log.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/runtime/asio/offline_recovery.hpp"
 #include "synod/runtime/node/checked_options.hpp"
 #include "synod/runtime/plain/survivor_log.hpp"
-#include "synod/service/service_options.hpp"
+#include "synod/service/detail/service_options.hpp"
 
 namespace synod::inline SYNOD_ABI {
 

@@ -11,10 +11,9 @@
 #include <string>
 #include <utility>
 
-#include "synod/adapters/files/data_log.hpp"
-#include "synod/adapters/random_bits.hpp"
-#include "synod/base/abi.hpp"
-#include "synod/base/mutant.hpp"
+#include "synod/adapters/detail/random_bits.hpp"
+#include "synod/adapters/files/detail/data_log.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/runtime/asio/background_hasher.hpp"
 #include "synod/runtime/asio/backup_runner.hpp"
 #include "synod/runtime/asio/blocked_signals.hpp"
@@ -24,7 +23,7 @@
 #include "synod/runtime/asio/thread_background.hpp"
 #include "synod/runtime/node/large_snapshots.hpp"
 #include "synod/runtime/plain/plain_node_base.hpp"
-#include "synod/service/memory_disk.hpp"
+#include "synod/service/detail/memory_disk.hpp"
 
 #if !defined(SYNOD_SEPARATE_COMPILATION)
 #include "synod/runtime/plain/plain_node.hpp"
@@ -87,8 +86,7 @@ started_host<adapters::service_node> start_service(boost::asio::io_context& loop
   };
   plain_state initial = initial_state(settings, std::move(program.initial));
   if (!settings.open_log) require_data(settings.data);
-  if (SYNOD_MUTANT(founds_before_listening, true, false))
-    host->probe(settings.listen, settings.listen_option());
+  host->probe(settings.listen, settings.listen_option());
   std::optional<startup_pages> early_pages;  // a database may take long to open
   if (disk_of(initial) != nullptr && !settings.status.empty())
     early_pages.emplace(read_address("status", settings.status));

@@ -2,8 +2,6 @@
 // Reads and writes backup files. Everything here blocks, and throws `service_error`.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include "synod/base/detail/supported_system.hpp"
 #if SYNOD_SUPPORTED_SYSTEM
 
@@ -21,9 +19,9 @@
 #include <system_error>
 #include <utility>
 
-#include "synod/adapters/files/posix_files.hpp"
-#include "synod/base/abi.hpp"
-#include "synod/service/service_options.hpp"
+#include "synod/adapters/files/detail/posix_files.hpp"
+#include "synod/base/detail/abi.hpp"
+#include "synod/service/detail/service_options.hpp"
 #include "synod/store/detail/backup_format.hpp"
 
 namespace synod::inline SYNOD_ABI::adapters::detail {
@@ -135,5 +133,3 @@ class backup_output {
 }  // namespace synod::inline SYNOD_ABI::adapters::detail
 
 #endif
-
-#include "synod/base/detail/restore_macros.inc"

@@ -2,8 +2,6 @@
 // Detects that an open store's directory or files were deleted, moved or replaced.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include "synod/base/detail/supported_system.hpp"
 #if SYNOD_SUPPORTED_SYSTEM
 
@@ -18,7 +16,7 @@
 #include <string>
 #include <utility>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 
 namespace synod::inline SYNOD_ABI::adapters::detail {
 
@@ -111,5 +109,3 @@ class periodic_check {
 }  // namespace synod::inline SYNOD_ABI::adapters::detail
 
 #endif
-
-#include "synod/base/detail/restore_macros.inc"

@@ -2,8 +2,6 @@
 // Checks that a restart would find what an open file log has written.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include "synod/base/detail/supported_system.hpp"
 #if SYNOD_SUPPORTED_SYSTEM
 
@@ -13,9 +11,9 @@
 #include <string>
 #include <vector>
 
-#include "synod/adapters/files/posix_files.hpp"
-#include "synod/base/abi.hpp"
-#include "synod/store/file_log/journal.hpp"
+#include "synod/adapters/files/detail/posix_files.hpp"
+#include "synod/base/detail/abi.hpp"
+#include "synod/store/detail/file_log/journal.hpp"
 
 namespace synod::inline SYNOD_ABI::adapters::detail {
 
@@ -88,5 +86,3 @@ class file_log_check {
 }  // namespace synod::inline SYNOD_ABI::adapters::detail
 
 #endif
-
-#include "synod/base/detail/restore_macros.inc"

@@ -2,8 +2,6 @@
 // Opens a store's files even when the rest of the process has used up its descriptors.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include "synod/base/detail/supported_system.hpp"
 #if SYNOD_SUPPORTED_SYSTEM
 
@@ -15,7 +13,7 @@
 #include <atomic>
 #include <cerrno>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 
 namespace synod::inline SYNOD_ABI::adapters::detail {
 
@@ -82,5 +80,3 @@ class file_opener {
 }  // namespace synod::inline SYNOD_ABI::adapters::detail
 
 #endif
-
-#include "synod/base/detail/restore_macros.inc"

@@ -2,8 +2,6 @@
 // Tells whether a file has changed.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <sys/stat.h>
 
 #include <array>
@@ -11,7 +9,7 @@
 #include <ctime>
 #include <string>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 
 namespace synod::inline SYNOD_ABI::adapters::detail {
 
@@ -33,5 +31,3 @@ inline file_version version_of_file(std::string const& path) noexcept {
 }
 
 }  // namespace synod::inline SYNOD_ABI::adapters::detail
-
-#include "synod/base/detail/restore_macros.inc"

@@ -2,14 +2,11 @@
 // The clock by which a process decides whether its leases have expired.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <cstdint>
 #include <ctime>
 
-#include "synod/base/abi.hpp"
-#include "synod/base/mutant.hpp"
-#include "synod/base/time.hpp"
+#include "synod/base/detail/abi.hpp"
+#include "synod/base/detail/time.hpp"
 
 namespace synod::inline SYNOD_ABI::adapters::detail {
 
@@ -22,11 +19,9 @@ inline constexpr clockid_t lease_clock_id = CLOCK_MONOTONIC;
 /// Unlike the steady clock, it keeps running while the host is suspended. Never compare the two.
 inline instant lease_clock_now() noexcept {
   timespec time{};
-  ::clock_gettime(SYNOD_MUTANT(suspension_stops_leases, lease_clock_id, CLOCK_MONOTONIC), &time);
+  ::clock_gettime(lease_clock_id, &time);
   return instant{static_cast<std::uint64_t>(time.tv_nsec)} +
          seconds(static_cast<std::uint64_t>(time.tv_sec));
 }
 
 }  // namespace synod::inline SYNOD_ABI::adapters::detail
-
-#include "synod/base/detail/restore_macros.inc"

@@ -22,7 +22,7 @@
 #include <ctime>
 #include <optional>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 
 namespace synod::inline SYNOD_ABI::adapters::detail {
 

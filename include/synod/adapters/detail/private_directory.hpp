@@ -14,7 +14,7 @@
 #include <string_view>
 
 #include "synod/adapters/detail/posix.hpp"
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 
 namespace synod::inline SYNOD_ABI::adapters::detail {
 

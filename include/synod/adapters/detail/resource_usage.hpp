@@ -2,8 +2,6 @@
 // The CPU time and the memory that this process uses.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <fcntl.h>
 #include <sys/resource.h>
 #include <unistd.h>
@@ -14,8 +12,8 @@
 #include <ctime>
 #include <optional>
 
-#include "synod/base/abi.hpp"
-#include "synod/base/time.hpp"
+#include "synod/base/detail/abi.hpp"
+#include "synod/base/detail/time.hpp"
 
 namespace synod::inline SYNOD_ABI::adapters::detail {
 
@@ -47,5 +45,3 @@ inline std::optional<std::uint64_t> resident_bytes() noexcept {
 }
 
 }  // namespace synod::inline SYNOD_ABI::adapters::detail
-
-#include "synod/base/detail/restore_macros.inc"

@@ -14,17 +14,17 @@
 #include <string>
 #include <utility>
 
-#include "synod/adapters/files/log_thread.hpp"
-#include "synod/adapters/files/posix_files.hpp"
-#include "synod/adapters/random_bits.hpp"
-#include "synod/base/abi.hpp"
-#include "synod/base/any_duration.hpp"
+#include "synod/adapters/detail/random_bits.hpp"
+#include "synod/adapters/files/detail/log_thread.hpp"
+#include "synod/adapters/files/detail/posix_files.hpp"
+#include "synod/base/detail/abi.hpp"
+#include "synod/base/detail/any_duration.hpp"
+#include "synod/base/detail/time.hpp"
 #include "synod/base/result.hpp"
-#include "synod/base/time.hpp"
-#include "synod/store/file_log/basic_file_log.hpp"
-#include "synod/store/file_log/journal.hpp"
-#include "synod/store/file_log/recovery.hpp"
-#include "synod/store/log_identity.hpp"
+#include "synod/store/detail/file_log/basic_file_log.hpp"
+#include "synod/store/detail/file_log/journal.hpp"
+#include "synod/store/detail/file_log/recovery.hpp"
+#include "synod/store/detail/log_identity.hpp"
 #include "synod/store/log_store.hpp"
 
 namespace synod::inline SYNOD_ABI::adapters {

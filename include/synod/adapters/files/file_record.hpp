@@ -14,13 +14,13 @@
 #include <utility>
 #include <vector>
 
-#include "synod/adapters/files/posix_files.hpp"
-#include "synod/base/abi.hpp"
-#include "synod/base/ids.hpp"
+#include "synod/adapters/files/detail/posix_files.hpp"
+#include "synod/base/detail/abi.hpp"
+#include "synod/base/detail/ids.hpp"
+#include "synod/base/detail/time.hpp"
 #include "synod/base/result.hpp"
-#include "synod/base/time.hpp"
+#include "synod/consensus/detail/record_store.hpp"
 #include "synod/consensus/payload.hpp"
-#include "synod/consensus/record_store.hpp"
 #include "synod/reflect/frame.hpp"
 #include "synod/store/log_store.hpp"
 

@@ -11,16 +11,16 @@
 #include <string>
 
 #include "synod/adapters/detail/backup_file.hpp"
-#include "synod/adapters/files/data_log.hpp"
-#include "synod/adapters/random_bits.hpp"
-#include "synod/base/abi.hpp"
+#include "synod/adapters/detail/random_bits.hpp"
+#include "synod/adapters/files/detail/data_log.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/runtime/node/checked_options.hpp"
 #include "synod/runtime/node/node_notes.hpp"
 #include "synod/runtime/plain/fill_from_backup.hpp"
 #include "synod/runtime/plain/service_tuning.hpp"
+#include "synod/service/detail/service_options.hpp"
 #include "synod/service/go_on_alone.hpp"
-#include "synod/service/service_options.hpp"
-#include "synod/store/backup_info.hpp"
+#include "synod/store/detail/backup_info.hpp"
 
 namespace synod::inline SYNOD_ABI {
 

@@ -5,6 +5,7 @@
 #include "synod/base/detail/suspend_macros.inc"
 
 #include "synod/base/detail/supported_system.hpp"
+#include "synod/runtime/shard/backup/image_versions.hpp"
 #if SYNOD_SUPPORTED_SYSTEM
 
 #include <algorithm>
@@ -18,9 +19,9 @@
 #include <vector>
 
 #include "synod/adapters/detail/backup_file.hpp"
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/runtime/shard/backup/image_transfer.hpp"
-#include "synod/service/era_options.hpp"
+#include "synod/service/detail/era_options.hpp"
 #include "synod/shard/sharded.hpp"
 
 namespace synod::inline SYNOD_ABI {
@@ -98,7 +99,7 @@ verified_backup read_sharded_backup(std::string const& path, auto const& visit) 
 /// Empty if an image was lost, as when a shard's leader changes, and `may_retry`.
 inline std::optional<sharded_backup_info> save_images(image_transfer& from,
                                                       backup_manifest contents,
-                                                      std::uint64_t cluster_id,
+                                                      node_view const& seen,
                                                       std::string const& path, bool may_retry) {
   auto const is_lost = [&](call_status status) {
     return may_retry && (status == call_status::not_found || status == call_status::conflict);
@@ -122,7 +123,7 @@ inline std::optional<sharded_backup_info> save_images(image_transfer& from,
   file.require_space(std::reduce(sizes.begin(), sizes.end()));
   backup_record_writer frames;
   std::uint64_t bound = detail::unix_microseconds();
-  file.append(frames.header(contents, bound, cluster_id));
+  file.append(frames.header(contents, bound, seen.best_id()));
   file.append(frames.manifest(contents));
   for (group_id shard = 0; shard < sizes.size(); ++shard) {
     std::string const step = "reading shard " + std::to_string(shard);
@@ -132,6 +133,10 @@ inline std::optional<sharded_backup_info> save_images(image_transfer& from,
       byte_string const chunk = backup_step(path, step, std::move(response));
       if (chunk.size() != chunk_size(sizes[shard], offset))
         adapters::detail::throw_backup_error(path, step + ": its replicas disagree about its size");
+      if (begins_without_version({shard, offset, chunk}) &&
+          needs_conversion(seen.original.versions, contents.machine))
+        adapters::detail::throw_backup_error(path,
+                                             step + ": it is being upgraded; repeat the backup");
       bound = std::max(bound, index_in({shard, offset, chunk}));
       file.append(frames.record(chunk));
     }
@@ -156,6 +161,7 @@ inline sharded_backup_info save_shards(image_transfer& from, std::vector<machine
                                             : "; skips_unavailable_shards saves the others, as "
                                               "does `synodctl backup --partial`"));
   }
+  if (!seen.original.is_left && !seen.original.versions.empty()) known = seen.original.versions;
   backup_manifest contents{std::move(known),
                            std::vector<std::uint64_t>(shards, 1)};  // until measured
   for (group_id const shard : missing) contents.image_bytes[shard] = 0;
@@ -163,7 +169,7 @@ inline sharded_backup_info save_shards(image_transfer& from, std::vector<machine
     std::size_t omitted = 0;
     if (wanted.skips_unavailable_shards)
       omitted = backup_step(path, "listing the transactions", from.pass_undecidable());
-    auto saved = save_images(from, contents, seen.best_id(), path, attempt < max_attempts);
+    auto saved = save_images(from, contents, seen, path, attempt < max_attempts);
     if (!saved) continue;
     saved->omitted_transactions = omitted;
     return *std::move(saved);
@@ -196,19 +202,25 @@ inline void require_eras(image_transfer const& to, std::string const& path) {
 
 inline std::uint64_t era_floor_for(std::string const& path, era_options const& wanted,
                                    std::uint64_t reached) {
-  auto const floor =
-      detail::choose_era_floor(wanted, SYNOD_MUTANT(sharded_restore_ignores_clock, reached, 0));
+  auto const floor = detail::choose_era_floor(wanted, reached);
   if (!floor) adapters::detail::throw_backup_error(path, detail::era_error_text(floor.error()));
   return *floor;
 }
 inline sharded_backup_info stage_images(image_transfer& to,
                                         std::vector<machine_version> const& known,
                                         std::string const& path, std::uint32_t shards) {
+  node_view const seen = backup_step(path, "connecting", to.view());
+  version_splicer with_version;
   auto const stage = [&](backup_manifest const& contents, image_chunk const& chunk) {
     require_match(path, contents, known, shards);
     if (!to.includes(chunk.shard)) return;
     std::string const shard = std::to_string(chunk.shard);
-    backup_step(path, "writing shard " + shard, to.write(chunk));
+    bool const converts = !contents.machine.empty() &&
+                          detail::schema_of(contents.machine.front()) &&
+                          (needs_conversion(contents.machine, seen.versions) ||
+                           needs_conversion(contents.machine, seen.original.versions));
+    backup_step(path, "writing shard " + shard,
+                to.write(converts ? with_version(chunk, contents) : chunk));
     if (chunk.offset + chunk.bytes.size() == contents.image_bytes[chunk.shard])
       backup_step(path, "decoding shard " + shard, to.stage(chunk.shard));
   };

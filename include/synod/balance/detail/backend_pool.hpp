@@ -2,8 +2,6 @@
 // The backends of a load balancer and the requests that they have.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <array>
 #include <cstdint>
 #include <span>
@@ -13,14 +11,13 @@
 #include "synod/balance/detail/pool_owner.hpp"
 #include "synod/balance/policy.hpp"
 #include "synod/balance/zone_load.hpp"
-#include "synod/base/abi.hpp"
-#include "synod/base/call_permit.hpp"
 #include "synod/base/compiler.hpp"
-#include "synod/base/error.hpp"
-#include "synod/base/min_max.hpp"
-#include "synod/base/mutant.hpp"
-#include "synod/base/random.hpp"
-#include "synod/base/time.hpp"
+#include "synod/base/detail/abi.hpp"
+#include "synod/base/detail/call_permit.hpp"
+#include "synod/base/detail/error.hpp"
+#include "synod/base/detail/min_max.hpp"
+#include "synod/base/detail/random.hpp"
+#include "synod/base/detail/time.hpp"
 #include "synod/resilience/outlier_detector.hpp"
 #include "synod/ring/detail/shared_array.hpp"
 
@@ -99,8 +96,7 @@ class alignas(64) backend_pool : public permit_pool<backend_pool<Policy>> {
     backend_state& one = backends_[number];
     if (one.health == health) return true;
     if (health == backend_health::healthy) {
-      one.healthy_since =
-          SYNOD_MUTANT(lb_slow_start_once, detail::max(now, instant{1}), one.healthy_since);
+      one.healthy_since = detail::max(now, instant{1});
     }
     one.health = health;
     mark_changed();
@@ -141,8 +137,7 @@ class alignas(64) backend_pool : public permit_pool<backend_pool<Policy>> {
     }
     // To ask on would not do: of two choices the worse one is never taken.
     std::uint32_t const other = best_untried(tried, random);
-    return start(SYNOD_MUTANT(lb_retries_at_the_same, other != no_backend, false) ? other : number,
-                 now);
+    return start(other != no_backend ? other : number, now);
   }
   static std::uint32_t backend(ticket const& of) noexcept { return of.number; }
   bool finish(ticket of, call_outcome how, instant now) noexcept {
@@ -152,13 +147,12 @@ class alignas(64) backend_pool : public permit_pool<backend_pool<Policy>> {
       --one.active;
       policy_.finished(of.number, one, now - of.started, how, now);
       if (how == call_outcome::success) {
-        if (SYNOD_MUTANT(lb_ejected_for_all_its_time, one.ejected, false)) [[unlikely]] {
+        if (one.ejected) [[unlikely]] {
           uneject(of.number, of.started, now);
         }
         detector_.succeeded(hosts_[of.number]);
       }
-      if (SYNOD_MUTANT(lb_failures_attract, how == call_outcome::failure, false))
-        failed(of.number, now);
+      if (how == call_outcome::failure) failed(of.number, now);
     } else {
       --lost_;
     }
@@ -216,7 +210,7 @@ class alignas(64) backend_pool : public permit_pool<backend_pool<Policy>> {
   }
   // A backend that left took its requests with it, and another one may have its number.
   bool still_counts(ticket const& of) const noexcept {
-    return SYNOD_MUTANT(lb_left_still_count, backends_[of.number].life == of.life, true);
+    return backends_[of.number].life == of.life;
   }
 
   // All that are there, for the detector. Numbers that are free have never failed.
@@ -305,9 +299,7 @@ class alignas(64) backend_pool : public permit_pool<backend_pool<Policy>> {
     return is_there(number) && backends_[number].is_well();
   }
   bool may_panic(std::uint32_t number) const noexcept {
-    return is_there(number) &&
-           SYNOD_MUTANT(lb_panic_wakes_drained, backends_[number].health != backend_health::drained,
-                        true);
+    return is_there(number) && backends_[number].health != backend_health::drained;
   }
 
   std::uint32_t draw_zone(splitmix64& random) const noexcept {
@@ -338,5 +330,3 @@ class alignas(64) backend_pool : public permit_pool<backend_pool<Policy>> {
 };
 
 }  // namespace synod::inline SYNOD_ABI::detail
-
-#include "synod/base/detail/restore_macros.inc"

@@ -2,20 +2,17 @@
 // Earliest deadline first, in Envoy's order: what the policies share that schedule by weights.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <array>
 #include <cstdint>
 #include <utility>
 
 #include "synod/balance/detail/tournament.hpp"
 #include "synod/balance/policy.hpp"
-#include "synod/base/abi.hpp"
 #include "synod/base/compiler.hpp"
-#include "synod/base/min_max.hpp"
-#include "synod/base/mutant.hpp"
-#include "synod/base/random.hpp"
-#include "synod/base/time.hpp"
+#include "synod/base/detail/abi.hpp"
+#include "synod/base/detail/min_max.hpp"
+#include "synod/base/detail/random.hpp"
+#include "synod/base/detail/time.hpp"
 #include "synod/ring/detail/shared_array.hpp"
 
 namespace synod::inline SYNOD_ABI::detail {
@@ -150,7 +147,7 @@ class deadline_schedule {
     return entry{SYNOD_BIT_CAST(std::uint64_t, deadline)} << 64;
   }
   entry make(double deadline) noexcept {
-    std::uint32_t const order = SYNOD_MUTANT(lb_ties_last_first, order_++, --order_);
+    std::uint32_t const order = order_++;
     return bits_of(deadline) | std::uint64_t{order} << 32;
   }
   double wait_of(std::uint32_t number, zone const& own) const noexcept {
@@ -248,5 +245,3 @@ class deadline_schedule {
 };
 
 }  // namespace synod::inline SYNOD_ABI::detail
-
-#include "synod/base/detail/restore_macros.inc"

@@ -5,8 +5,8 @@
 #include <cstdint>
 #include <utility>
 
-#include "synod/base/abi.hpp"
 #include "synod/base/compiler.hpp"
+#include "synod/base/detail/abi.hpp"
 
 namespace synod::inline SYNOD_ABI::detail {
 

@@ -5,7 +5,7 @@
 #include <cstddef>
 #include <cstdint>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/base/detail/uint128.hpp"
 
 namespace synod::inline SYNOD_ABI::detail {

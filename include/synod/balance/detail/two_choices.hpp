@@ -5,9 +5,8 @@
 #include <cstdint>
 
 #include "synod/balance/policy.hpp"
-#include "synod/base/abi.hpp"
 #include "synod/base/compiler.hpp"
-#include "synod/base/mutant.hpp"
+#include "synod/base/detail/abi.hpp"
 
 namespace synod::inline SYNOD_ABI::detail {
 
@@ -19,9 +18,9 @@ SYNOD_ALWAYS_INLINE inline std::uint32_t better_of_two(backend_group const& grou
                                                        LoadOf load_of) noexcept {
   if (group.size == 1) return group.numbers[0];
   std::uint64_t const first = random.below(group.size);
-  std::uint64_t second = random.below(group.size - SYNOD_MUTANT(lb_two_may_be_one, 1u, 0u));
+  std::uint64_t second = random.below(group.size - 1u);
   // The place of the first is left out, not replaced, which would favour its neighbour.
-  second += SYNOD_MUTANT(lb_two_may_be_one, second >= first, false) ? 1 : 0;
+  second += second >= first ? 1 : 0;
   std::uint32_t const a = group.numbers[first];
   std::uint32_t const b = group.numbers[second];
   if (group.panic) [[unlikely]] {

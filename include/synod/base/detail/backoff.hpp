@@ -2,12 +2,10 @@
 // How the pauses of nodes and clients grow from one attempt to the next.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <cstdint>
 
-#include "synod/base/abi.hpp"
-#include "synod/base/time.hpp"
+#include "synod/base/detail/abi.hpp"
+#include "synod/base/detail/time.hpp"
 
 namespace synod::inline SYNOD_ABI::detail {
 
@@ -28,5 +26,3 @@ struct backoff {
 };
 
 }  // namespace synod::inline SYNOD_ABI::detail
-
-#include "synod/base/detail/restore_macros.inc"

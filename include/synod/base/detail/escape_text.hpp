@@ -2,14 +2,12 @@
 // Turns any bytes into text for a log, a terminal, a label or a page.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <cstdint>
 #include <cstdio>
 #include <string>
 #include <string_view>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/base/detail/utf8.hpp"
 
 namespace synod::inline SYNOD_ABI::detail {
@@ -61,5 +59,3 @@ std::string escape_text(std::string_view raw, auto const& replace) {
 }
 
 }  // namespace synod::inline SYNOD_ABI::detail
-
-#include "synod/base/detail/restore_macros.inc"

@@ -7,7 +7,7 @@
 // such as a mandatory member that is missing.
 #pragma once
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 
 namespace synod::inline SYNOD_ABI::detail {
 
@@ -149,7 +149,8 @@ struct machine_hook {
     bad_no_deadline,
     bad_no_expire,
     bad_no_lease_table,
-    bad_migrate_in_memory
+    bad_migrate_in_memory,
+    bad_migrate_without_version
   };
 };
 /// A command or query.

@@ -18,7 +18,7 @@
 
 #include <type_traits>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/base/detail/hook_list.hpp"
 
 /// Whether `Type` has a function or a data member `name`, which must be in the list `Hooks`. It may

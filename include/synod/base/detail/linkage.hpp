@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: BSL-1.0
-// How the functions that are defined in .ipp files are compiled (docs/decisions/0027).
+// How the functions that are defined in .ipp files are compiled (docs/internals.md).
 //
 // SYNOD_INLINE       begins such a definition.
 // SYNOD_LAZY         begins the declaration of a function that many programs never call.
 // SYNOD_LAZY_INLINE  begins the definition of that function.
 #pragma once
 
-#include "synod/base/abi.hpp"
 #include "synod/base/compiler.hpp"
+#include "synod/base/detail/abi.hpp"
 
 #if !defined(SYNOD_SEPARATE_COMPILATION)
 #define SYNOD_INLINE inline

@@ -2,9 +2,7 @@
 // Keeps a change that an exception has interrupted from being used.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 
 namespace synod::inline SYNOD_ABI::detail {
 
@@ -23,5 +21,3 @@ void or_else_abandon(Change&& change, Abandon const& abandon) {
 }
 
 }  // namespace synod::inline SYNOD_ABI::detail
-
-#include "synod/base/detail/restore_macros.inc"

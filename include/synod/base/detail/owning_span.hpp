@@ -2,13 +2,11 @@
 // What a temporary returns in place of a span of its own memory.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <memory>
 #include <span>
 #include <utility>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 
 namespace synod::inline SYNOD_ABI::detail {
 
@@ -36,5 +34,3 @@ auto owning_span_of(Vector const& elements) {
 template <class T, class Owner>
 inline constexpr bool std::ranges::enable_borrowed_range<synod::detail::owning_span<T, Owner>> =
     true;
-
-#include "synod/base/detail/restore_macros.inc"

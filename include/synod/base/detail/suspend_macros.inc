@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: BSL-1.0
-// Suspends macros of windows.h, Qt, Apple's AssertMacros.h, Xlib.h and term.h. A header that uses
-// one of these names, or includes a library that does, begins with this file and ends with
-// restore_macros.inc. Neither has an include guard.
+// Suspends macros of windows.h, Qt, Apple's AssertMacros.h, Xlib.h and term.h. Every public header
+// begins with this file and ends with restore_macros.inc. Neither has an include guard.
 #pragma push_macro("min")
 #undef min
 #pragma push_macro("max")

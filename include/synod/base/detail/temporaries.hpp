@@ -2,8 +2,8 @@
 // Types that must be kept in a variable, because the effect or the reference ends with them.
 #pragma once
 
-#include "synod/base/abi.hpp"
 #include "synod/base/compiler.hpp"
+#include "synod/base/detail/abi.hpp"
 
 // On the overload for a temporary of a member that is useful only while a guard exists.
 #define SYNOD_NAME_THE_GUARD                                      \

@@ -3,8 +3,8 @@
 // namespace from one that derives from it or has it as a template argument.
 #pragma once
 
-#include "synod/base/abi.hpp"
 #include "synod/base/compiler.hpp"
+#include "synod/base/detail/abi.hpp"
 
 // Outside of `synod`, because g++ omits the enclosing namespaces from the names in a signature.
 template <class T>

@@ -2,8 +2,8 @@
 // The unsigned 128-bit integer: the compiler's where there is one.
 #pragma once
 
-#include "synod/base/abi.hpp"
 #include "synod/base/compiler.hpp"
+#include "synod/base/detail/abi.hpp"
 
 #if !defined(SYNOD_NATIVE_UINT128)
 #include "synod/base/detail/portable_uint128.hpp"

@@ -2,14 +2,12 @@
 // Text of unknown origin, character by character.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <boost/locale/utf.hpp>
 
 #include <cstddef>
 #include <string_view>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 
 namespace synod::inline SYNOD_ABI::detail {
 
@@ -40,5 +38,3 @@ inline bool is_utf8(std::string_view text) noexcept {
 }
 
 }  // namespace synod::inline SYNOD_ABI::detail
-
-#include "synod/base/detail/restore_macros.inc"

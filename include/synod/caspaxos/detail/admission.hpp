@@ -4,9 +4,8 @@
 
 #include <cstddef>
 
-#include "synod/base/abi.hpp"
-#include "synod/base/error.hpp"
-#include "synod/base/mutant.hpp"
+#include "synod/base/detail/abi.hpp"
+#include "synod/base/detail/error.hpp"
 #include "synod/caspaxos/record.hpp"
 #include "synod/paxos/proposer.hpp"
 
@@ -42,11 +41,10 @@ template <class Quorum>
 bool have_successors_answered(membership const& current, membership const& successors,
                               voter_set const& heard) noexcept {
   std::size_t const count = successors.members.size();
-  if (SYNOD_MUTANT(cas_hands_over_to_the_dead, count == 0, true)) return true;
+  if (count == 0) return true;
   for (std::size_t place = 0; place < count; ++place) {
     bool const is_new = current.find(successors.members[place].node) == nullptr;
-    if (SYNOD_MUTANT(cas_skips_absent_newcomers, is_new, false) && !heard.contains(place))
-      return false;
+    if (is_new && !heard.contains(place)) return false;
   }
   return election_quorum<Quorum>(count).is_quorum(heard.within(count)) &&
          commit_quorum<Quorum>(count).is_quorum(heard.within(count));

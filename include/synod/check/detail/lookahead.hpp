@@ -3,14 +3,11 @@
 // long before somebody's answer cannot come true any more.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <cstddef>
 #include <cstdint>
 #include <optional>
 #include <vector>
 
-#include "synod/base/mutant.hpp"
 #include "synod/check/detail/visited.hpp"
 #include "synod/check/history.hpp"
 
@@ -55,7 +52,7 @@ class lookahead {
   /// Whether an operation must still meet this state, which was left, and none leads back to it.
   bool deserted(std::uint32_t state) const {
     return state < wanted_.size() && wanted_[state].musts > 0 && wanted_[state].makers == 0 &&
-           SYNOD_MUTANT(lin_nothing_leads_back, free_ == 0, true);
+           free_ == 0;
   }
   /// Whether an operation met a state that was never there.
   bool is_refuted(std::uint32_t initial) const {
@@ -78,7 +75,7 @@ class lookahead {
     return state >= wanted_.size() || wanted_[state].wishes == 0;
   }
   /// Whether all operations that are left say which state they care for.
-  bool all_told() const { return SYNOD_MUTANT(lin_settles_untold, others_ == 0, true); }
+  bool all_told() const { return others_ == 0; }
 
  private:
   struct known {
@@ -120,5 +117,3 @@ class lookahead {
 };
 
 }  // namespace synod::inline SYNOD_ABI::detail
-
-#include "synod/base/detail/restore_macros.inc"

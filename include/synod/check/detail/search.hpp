@@ -15,8 +15,6 @@
 //    this way has to be tried from there: what was put into the order since may come first in any.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <algorithm>
 #include <concepts>
 #include <cstddef>
@@ -25,8 +23,7 @@
 #include <span>
 #include <vector>
 
-#include "synod/base/mutant.hpp"
-#include "synod/base/time.hpp"
+#include "synod/base/detail/time.hpp"
 #include "synod/check/detail/lookahead.hpp"
 #include "synod/check/detail/visited.hpp"
 #include "synod/check/history.hpp"
@@ -167,10 +164,7 @@ class linearizability_search {
   // then the open ones. Whoever was called later than some operation's return must wait for it.
   bool may_come(std::uint32_t candidate) const {
     instant const earliest = returned(items_[by_return_[rank_]]);
-    return SYNOD_MUTANT(lin_forgets_real_time, called(items_[candidate]) <= earliest, true) &&
-           SYNOD_MUTANT(lin_orders_ties, true,
-                        called(items_[candidate]) < earliest || items_[candidate].rank == rank_ ||
-                            candidate >= returned_);
+    return called(items_[candidate]) <= earliest;
   }
   std::uint32_t first() const {
     return first_returned_ != nobody && may_come(first_returned_) ? first_returned_
@@ -210,14 +204,13 @@ class linearizability_search {
     if (!is_hopeless() && configurations_.insert(configuration())) {
       for (std::uint32_t each = first(); each != nobody; each = after(each)) {
         bool const open = each >= returned_;
-        if (open && SYNOD_MUTANT(lin_open_never_happens, false, true)) continue;
         std::uint32_t const twin = items_[each].twin;
-        if (twin != nobody && SYNOD_MUTANT(lin_repeats_are_one, !items_[twin].in_order, true)) {
+        if (twin != nobody && !items_[twin].in_order) {
           continue;
         }
         if (!fits(each)) continue;
         if (open && scratch_ == states_[state_]) continue;
-        if (SYNOD_MUTANT(lin_writes_only_look, only_looks(each), scratch_ == states_[state_])) {
+        if (only_looks(each)) {
           choices_.resize(begin);
           choices_.push_back(each);
           break;
@@ -388,7 +381,7 @@ class linearizability_search {
   // which open ones.
   std::span<std::uint32_t const> configuration() {
     words_.clear();
-    words_.push_back(SYNOD_MUTANT(lin_forgets_the_state, state_, 0));
+    words_.push_back(state_);
     words_.push_back(rank_);
     words_.push_back(static_cast<std::uint32_t>(ahead_.size()));
     words_.insert(words_.end(), ahead_.begin(), ahead_.end());
@@ -441,5 +434,3 @@ class linearizability_search {
 }  // namespace detail
 
 }  // namespace synod::inline SYNOD_ABI
-
-#include "synod/base/detail/restore_macros.inc"

@@ -2,8 +2,6 @@
 // Which states there have been, and in which configurations.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
@@ -12,7 +10,7 @@
 #include <vector>
 
 #include "synod/check/history.hpp"
-#include "synod/hash/xxh3.hpp"
+#include "synod/hash/detail/xxh3.hpp"
 
 namespace synod::inline SYNOD_ABI::detail {
 
@@ -142,5 +140,3 @@ class configuration_set {
 };
 
 }  // namespace synod::inline SYNOD_ABI::detail
-
-#include "synod/base/detail/restore_macros.inc"

@@ -6,10 +6,10 @@
 #include <cstdint>
 #include <optional>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/base/detail/hook_probe.hpp"
-#include "synod/consensus/log_protocol.hpp"
-#include "synod/consensus/protocol.hpp"
+#include "synod/consensus/detail/log_protocol.hpp"
+#include "synod/consensus/detail/protocol.hpp"
 
 namespace synod::inline SYNOD_ABI::detail {
 

@@ -4,10 +4,10 @@
 
 #include <optional>
 
-#include "synod/base/abi.hpp"
-#include "synod/base/error.hpp"
-#include "synod/base/ids.hpp"
-#include "synod/consensus/log_protocol.hpp"
+#include "synod/base/detail/abi.hpp"
+#include "synod/base/detail/error.hpp"
+#include "synod/base/detail/ids.hpp"
+#include "synod/consensus/detail/log_protocol.hpp"
 
 namespace synod::inline SYNOD_ABI::detail {
 

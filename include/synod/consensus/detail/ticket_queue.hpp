@@ -5,8 +5,8 @@
 #include <cstddef>
 #include <cstdint>
 
-#include "synod/base/abi.hpp"
-#include "synod/base/ids.hpp"
+#include "synod/base/detail/abi.hpp"
+#include "synod/base/detail/ids.hpp"
 
 namespace synod::inline SYNOD_ABI::detail {
 

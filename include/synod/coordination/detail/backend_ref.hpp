@@ -2,13 +2,11 @@
 // What a handle is constructed from.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <concepts>
 #include <memory>
 #include <utility>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/coordination/detail/service_names.hpp"
 #include "synod/service/replicated.hpp"
 
@@ -32,5 +30,3 @@ struct backend_ref {
 };
 
 }  // namespace synod::inline SYNOD_ABI::coordination::detail
-
-#include "synod/base/detail/restore_macros.inc"

@@ -2,12 +2,10 @@
 // What counters need from an engine, and how synod provides it.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <memory>
 #include <utility>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/base/detail/linkage.hpp"
 #include "synod/coordination/counter_machine.hpp"
 #include "synod/coordination/detail/backend_ref.hpp"
@@ -38,5 +36,3 @@ using counter_connection = backend_ref<counter_backend, counters_on_synod>;
 #if !defined(SYNOD_SEPARATE_COMPILATION)
 #include "synod/coordination/detail/counter_backend.ipp"
 #endif
-
-#include "synod/base/detail/restore_macros.inc"

@@ -2,8 +2,6 @@
 // The definitions of coordination/detail/counter_backend.hpp.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include "synod/coordination/detail/counter_backend.hpp"
 
 namespace synod::inline SYNOD_ABI::coordination::detail {
@@ -37,5 +35,3 @@ SYNOD_LAZY_INLINE std::shared_ptr<counter_backend const> counters_on_synod::make
 }
 
 }  // namespace synod::inline SYNOD_ABI::coordination::detail
-
-#include "synod/base/detail/restore_macros.inc"

@@ -2,8 +2,6 @@
 // The definitions of coordination/counter_machine.hpp.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include "synod/coordination/counter_machine.hpp"
 
 namespace synod::inline SYNOD_ABI::coordination {
@@ -11,15 +9,13 @@ namespace synod::inline SYNOD_ABI::coordination {
 SYNOD_LAZY_INLINE fallible<counter_change> counter_machine::apply(counter_calls::add const& call) {
   auto const old = query({call.name});
   if (!old) return old.status();
-  if (SYNOD_MUTANT(counter_ignores_version,
-                   call.expected_version.value_or(old->version) != old->version, false))
-    return call_status::conflict;
+  if (call.expected_version.value_or(old->version) != old->version) return call_status::conflict;
   std::int64_t sum = 0;
   bool const overflows = SYNOD_ADD_OVERFLOW(old->value, call.amount, &sum);
-  if (SYNOD_MUTANT(named_counter_wraps, overflows, false)) return call_status::overflow;
+  if (overflows) return call_status::overflow;
   if (old->version == 0 && counters.size() >= max_names) return call_status::too_many_names;
   counters[call.name] = {sum, ++last_version};
-  return counter_change{SYNOD_MUTANT(counter_forgets_previous, old->value, sum), sum, last_version};
+  return counter_change{old->value, sum, last_version};
 }
 
 SYNOD_LAZY_INLINE fallible<> counter_machine::apply(counter_calls::erase const& call) {
@@ -49,5 +45,3 @@ SYNOD_LAZY_INLINE void counter_machine::era_began(context const&, era const& beg
 }
 
 }  // namespace synod::inline SYNOD_ABI::coordination
-
-#include "synod/base/detail/restore_macros.inc"

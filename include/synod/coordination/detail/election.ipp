@@ -2,8 +2,6 @@
 // The definitions of coordination/election.hpp.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include "synod/coordination/election.hpp"
 
 namespace synod::inline SYNOD_ABI::coordination {
@@ -30,5 +28,3 @@ SYNOD_LAZY_INLINE auto election::with_vacancy_as_status(detail::completion<leade
 }
 
 }  // namespace synod::inline SYNOD_ABI::coordination
-
-#include "synod/base/detail/restore_macros.inc"

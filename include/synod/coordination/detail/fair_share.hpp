@@ -2,13 +2,10 @@
 // Keeps one client from using up a limit that all clients share.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <cstdint>
 
-#include "synod/base/abi.hpp"
-#include "synod/base/mutant.hpp"
-#include "synod/machine/context.hpp"
+#include "synod/base/detail/abi.hpp"
+#include "synod/machine/detail/context.hpp"
 
 namespace synod::inline SYNOD_ABI::detail {
 
@@ -17,8 +14,7 @@ namespace synod::inline SYNOD_ABI::detail {
 bool has_room(context const& in, std::uint64_t used, std::uint64_t limit,
               auto const& has_less_than) {
   if (used < limit) return true;
-  return SYNOD_MUTANT(greedy_client_blocks_others, in.version >= 1, false) && used / 2 < limit &&
-         has_less_than(limit / 100);
+  return in.version >= 1 && used / 2 < limit && has_less_than(limit / 100);
 }
 
 /// `by_request` is ordered by lease, and each entry counts as `weight(value)`. O(share).
@@ -40,5 +36,3 @@ bool lease_has_room(context const& in, std::uint64_t used, std::uint64_t limit,
 }
 
 }  // namespace synod::inline SYNOD_ABI::detail
-
-#include "synod/base/detail/restore_macros.inc"

@@ -2,8 +2,6 @@
 // Keeps what a follower of a service knows from one call of `list` to the next.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <cstdint>
 #include <map>
 #include <memory>
@@ -12,8 +10,8 @@
 #include <tuple>
 #include <utility>
 
-#include "synod/base/abi.hpp"
-#include "synod/service/lease.hpp"
+#include "synod/base/detail/abi.hpp"
+#include "synod/service/detail/lease.hpp"
 
 namespace synod::inline SYNOD_ABI::coordination::detail {
 
@@ -55,5 +53,3 @@ class follower_states {
 };
 
 }  // namespace synod::inline SYNOD_ABI::coordination::detail
-
-#include "synod/base/detail/restore_macros.inc"

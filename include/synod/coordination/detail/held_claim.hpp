@@ -2,8 +2,6 @@
 // A lock or registration that this process holds and must give back.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <algorithm>
 #include <atomic>
 #include <chrono>
@@ -14,12 +12,11 @@
 #include <optional>
 #include <utility>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/base/detail/linkage.hpp"
-#include "synod/base/mutant.hpp"
 #include "synod/coordination/detail/service_names.hpp"
 #include "synod/service/detail/enrollment.hpp"
-#include "synod/service/lease.hpp"
+#include "synod/service/detail/lease.hpp"
 
 namespace synod::inline SYNOD_ABI::coordination::detail {
 
@@ -74,7 +71,7 @@ void claim_or_undo(channel<Interface> const& to, lease const& owner, Call const&
     if (response.status() == call_status::lease_expired) owner.abandon();
     if (response.not_done()) return then(response);
     if (!owner.is_held()) return then(call_status::lease_expired);
-    if (SYNOD_MUTANT(unknown_claim_is_kept, response.done(), true)) return then(response);
+    if (response.done()) return then(response);
     call_status const why = options.cancel && options.cancel->is_cancelled()
                                 ? call_status::cancelled
                                 : call_status::timed_out;
@@ -87,5 +84,3 @@ void claim_or_undo(channel<Interface> const& to, lease const& owner, Call const&
 #if !defined(SYNOD_SEPARATE_COMPILATION)
 #include "synod/coordination/detail/held_claim.ipp"
 #endif
-
-#include "synod/base/detail/restore_macros.inc"

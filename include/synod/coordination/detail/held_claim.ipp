@@ -2,8 +2,6 @@
 // The definitions of coordination/detail/held_claim.hpp.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include "synod/coordination/detail/held_claim.hpp"
 
 namespace synod::inline SYNOD_ABI::coordination::detail {
@@ -47,7 +45,7 @@ SYNOD_LAZY_INLINE void held_claim::release_and_wait() {
     shared->is_done = true;
     shared->changed.notify_one();
   });
-  if (SYNOD_MUTANT(guard_exits_before_release, !driver.can_block(), true)) return;
+  if (!driver.can_block()) return;
   driver.run_until(shared->is_done);
   std::unique_lock lock(shared->mutex);
   shared->changed.wait_for(lock, std::chrono::nanoseconds(limit.ns),
@@ -60,7 +58,7 @@ SYNOD_LAZY_INLINE void held_claim::attempt_release(call_options const& options,
   give_back_(options, [self = shared_from_this(), then](reply<void> response) {
     if (response.status() == call_status::lease_expired) self->owner.abandon();
     bool const is_settled = response.done() || response.status() >= call_status::lease_expired;
-    if (SYNOD_MUTANT(failed_unlock_is_forgotten, !is_settled, false)) self->retry_release();
+    if (!is_settled) self->retry_release();
     if (is_settled) self->keeps_owner_.reset();
     then(response);
   });
@@ -73,5 +71,3 @@ SYNOD_LAZY_INLINE void held_claim::retry_release() {
 }
 
 }  // namespace synod::inline SYNOD_ABI::coordination::detail
-
-#include "synod/base/detail/restore_macros.inc"

@@ -2,8 +2,6 @@
 // The definitions of coordination/instance_feed.hpp.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <algorithm>
 #include <memory>
 #include <mutex>
@@ -36,5 +34,3 @@ SYNOD_INLINE reply<void> instance_feed::publish(std::vector<instance> instances)
 }
 
 }  // namespace synod::inline SYNOD_ABI::coordination
-
-#include "synod/base/detail/restore_macros.inc"

@@ -2,18 +2,16 @@
 // The lease under which a handle makes its claims.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <functional>
 #include <memory>
 #include <mutex>
 #include <optional>
 #include <utility>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/base/detail/linkage.hpp"
 #include "synod/coordination/detail/service_names.hpp"
-#include "synod/service/lease.hpp"
+#include "synod/service/detail/lease.hpp"
 
 namespace synod::inline SYNOD_ABI::coordination::detail {
 
@@ -93,5 +91,3 @@ class lease_source : public std::enable_shared_from_this<lease_source> {
 #if !defined(SYNOD_SEPARATE_COMPILATION)
 #include "synod/coordination/detail/lease_source.ipp"
 #endif
-
-#include "synod/base/detail/restore_macros.inc"

@@ -2,8 +2,6 @@
 // The definitions of coordination/detail/lease_source.hpp.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include "synod/coordination/detail/lease_source.hpp"
 
 namespace synod::inline SYNOD_ABI::coordination::detail {
@@ -24,7 +22,7 @@ SYNOD_LAZY_INLINE lease lease_source::adopt(lease const& granted) {
     std::lock_guard const lock(mutex_);
     current_.swap(replaced);
   }
-  if (SYNOD_MUTANT(idle_handle_keeps_renewing, true, false)) check_later(granted.id());
+  check_later(granted.id());
   return granted;
 }
 
@@ -63,5 +61,3 @@ SYNOD_LAZY_INLINE void lease_source::release_if_idle(lease_id id) {
 }
 
 }  // namespace synod::inline SYNOD_ABI::coordination::detail
-
-#include "synod/base/detail/restore_macros.inc"

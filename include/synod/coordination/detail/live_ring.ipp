@@ -2,8 +2,6 @@
 // The definitions of coordination/live_ring.hpp.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include "synod/coordination/live_ring.hpp"
 
 namespace synod::inline SYNOD_ABI::coordination {
@@ -22,5 +20,3 @@ SYNOD_INLINE result<hash_ring> live_ring::current() const {
 }
 
 }  // namespace synod::inline SYNOD_ABI::coordination
-
-#include "synod/base/detail/restore_macros.inc"

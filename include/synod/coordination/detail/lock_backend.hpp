@@ -2,15 +2,13 @@
 // What locks and elections need from an engine, and how synod provides it.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <cstdint>
 #include <memory>
 #include <optional>
 #include <string>
 #include <utility>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/base/detail/linkage.hpp"
 #include "synod/coordination/detail/backend_ref.hpp"
 #include "synod/coordination/detail/held_claim.hpp"
@@ -59,5 +57,3 @@ using election_connection = backend_ref<election_backend, locks_on_synod>;
 #if !defined(SYNOD_SEPARATE_COMPILATION)
 #include "synod/coordination/detail/lock_backend.ipp"
 #endif
-
-#include "synod/base/detail/restore_macros.inc"

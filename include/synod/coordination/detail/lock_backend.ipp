@@ -2,8 +2,6 @@
 // The definitions of coordination/detail/lock_backend.hpp.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include "synod/coordination/detail/lock_backend.hpp"
 
 namespace synod::inline SYNOD_ABI::coordination::detail {
@@ -66,5 +64,3 @@ SYNOD_LAZY_INLINE std::shared_ptr<election_backend const> locks_on_synod::throug
 }
 
 }  // namespace synod::inline SYNOD_ABI::coordination::detail
-
-#include "synod/base/detail/restore_macros.inc"

@@ -2,8 +2,6 @@
 // The definitions of coordination/lock_machine.hpp.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <algorithm>
 #include <vector>
 
@@ -20,14 +18,13 @@ SYNOD_LAZY_INLINE fallible<std::optional<std::uint64_t>> lock_machine::apply(
     context const& in, lock_calls::acquire const& call) {
   if (auto const valid = validate(call); !valid) return valid.status();
   auto const earlier = by_request.find({call.lease.value, call.request});
-  if (SYNOD_MUTANT(repeated_acquire_queues_again, earlier != by_request.end(), false)) {
+  if (earlier != by_request.end()) {
     claim_key const& key = earlier->second;
     if (key.first != call.name || claim_at(key).permits != call.permits)
       return call_status::already_exists;
     return token_if_granted(key);
   }
-  if (SYNOD_MUTANT(lock_ttl_is_unlimited, in.version >= 2, false) &&
-      synod::detail::ttl_of(call.lease) > max_ttl)
+  if (in.version >= 2 && synod::detail::ttl_of(call.lease) > max_ttl)
     return call_status::invalid_ttl;
   bool const waits = is_paused() || must_wait(call);
   if (waits && call.max_wait == duration{}) return call_status::busy;
@@ -36,7 +33,7 @@ SYNOD_LAZY_INLINE fallible<std::optional<std::uint64_t>> lock_machine::apply(
   claim_key const key = enqueue(in, call);
   if (!waits) {
     grant(in, key);
-  } else if (SYNOD_MUTANT(lock_wait_is_unlimited, call.max_wait.has_value(), false)) {
+  } else if (call.max_wait.has_value()) {
     set_deadline(key, in.now + *call.max_wait);
   }
   return token_if_granted(key);
@@ -70,7 +67,7 @@ SYNOD_LAZY_INLINE fallible<duration> lock_machine::apply(context const& in,
     return call_status::stale_token;
   if (claim_at(key).phase == phase::holding) {
     auto const* const leases = synod::detail::current_leases;
-    bool const notifies = SYNOD_MUTANT(forced_holder_keeps_its_lease, leases != nullptr, false);
+    bool const notifies = leases != nullptr;
     delay(in, key, notifies ? leases->stop_renewals(leases->table, claim_at(key).lease) : in.now);
   }
   if (!call.hands_over_now) return *claim_at(key).deadline - in.now;
@@ -126,8 +123,7 @@ SYNOD_LAZY_INLINE void lock_machine::lease_ended(context const& in, lease_id end
     claim_key const key = next->second;
     detail::lock_claim const& claim = claim_at(key);
     bool const has_delay = claim.phase == phase::holding && claim.lock_delay != duration{};
-    SYNOD_MUTANT(lock_delay_is_ignored, has_delay, false) ? delay(in, key, in.now)
-                                                          : remove(in, key);
+    has_delay ? delay(in, key, in.now) : remove(in, key);
   }
 }
 
@@ -151,7 +147,7 @@ SYNOD_LAZY_INLINE void lock_machine::pause(context const& in, era const& begun) 
     instant const end = in.now + synod::detail::ttl_of(claim.lease) + claim.lock_delay;
     length = std::max(length, end - in.now);
   }
-  awaits_holders = SYNOD_MUTANT(new_era_grants_locks, true, false) ? 1 : 0;
+  awaits_holders = 1;
   recovery = {begun.floor, in.now, length};
 }
 
@@ -195,16 +191,14 @@ SYNOD_LAZY_INLINE std::optional<std::uint64_t> lock_machine::token_if_granted(
 }
 
 SYNOD_LAZY_INLINE bool lock_machine::holds(lease_id owner, fencing_token const& token) const {
-  return is_current(token) &&
-         SYNOD_MUTANT(anyone_may_unlock, claim_at({token.name, token.value}).lease == owner, true);
+  return is_current(token) && claim_at({token.name, token.value}).lease == owner;
 }
 
 SYNOD_LAZY_INLINE bool lock_machine::must_wait(lock_calls::acquire const& call) const {
   auto const lock = locks.find(call.name);
   if (lock == locks.end()) return false;
   bool const has_waiters = claim_after(call.name, lock->second.last_granted) != nullptr;
-  return call.permits > lock->second.available ||
-         SYNOD_MUTANT(lock_queue_is_bypassed, has_waiters, false);
+  return call.permits > lock->second.available || has_waiters;
 }
 
 SYNOD_LAZY_INLINE std::optional<leader_info> lock_machine::oldest_holder(
@@ -223,7 +217,6 @@ SYNOD_LAZY_INLINE lock_owner lock_machine::owner_of(std::uint64_t token) const {
 
 SYNOD_LAZY_INLINE auto lock_machine::enqueue(context const& in, lock_calls::acquire const& call)
     -> claim_key {
-  if (SYNOD_MUTANT(lock_tokens_restart, false, claims.empty())) last_token = 0;
   claim_key key{call.name, ++last_token};
   locks.insert({call.name, {call.capacity, call.capacity}});
   claims[key] = {call.lease, call.request, call.permits, call.lock_delay, call.value};
@@ -253,7 +246,7 @@ SYNOD_LAZY_INLINE void lock_machine::grant(context const& in, claim_key const& k
     detail::claim_note& note = notes.value_at(found);
     note.owner.since_unix_ms += (in.now - note.requested_at).ns / 1'000'000;
   }
-  if (SYNOD_MUTANT(new_holder_sleeps_on, true, false)) in.wake(waiters, key.second);
+  in.wake(waiters, key.second);
   in.wake(observers, key.first);
 }
 
@@ -262,9 +255,7 @@ SYNOD_LAZY_INLINE void lock_machine::grant_waiters(context const& in, std::strin
   while (auto const* next = claim_after(name, locks[name].last_granted)) {
     detail::lock_claim const& claim = next->second;
     bool const is_live = in.has_lease(claim.lease) && (!claim.deadline || in.now < *claim.deadline);
-    if (SYNOD_MUTANT(dead_waiter_gets_lock, !is_live, false) ||
-        claim.permits > locks[name].available)
-      return;
+    if (!is_live || claim.permits > locks[name].available) return;
     grant(in, claim_key{next->first});
   }
 }
@@ -310,9 +301,7 @@ SYNOD_LAZY_INLINE void lock_machine::era_began(context const& in, era const& beg
 
 SYNOD_LAZY_INLINE void lock_machine::synod_catch_up(context const& in, era const& current) {
   bool const is_due = recovery.era_floor != current.floor && last_token == current.floor;
-  if (in.version >= 2 && SYNOD_MUTANT(old_backup_grants_locks, is_due, false)) pause(in, current);
+  if (in.version >= 2 && is_due) pause(in, current);
 }
 
 }  // namespace synod::inline SYNOD_ABI::coordination
-
-#include "synod/base/detail/restore_macros.inc"

@@ -5,7 +5,7 @@
 #include <cstdint>
 #include <string>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/machine/fallible.hpp"
 
 namespace synod::inline SYNOD_ABI::coordination::detail {

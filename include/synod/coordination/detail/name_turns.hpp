@@ -2,8 +2,6 @@
 // Runs a client's operations on one name one after another.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <cstddef>
 #include <cstdint>
 #include <functional>
@@ -12,7 +10,7 @@
 #include <string>
 #include <utility>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/coordination/detail/store_steps.hpp"
 
 namespace synod::inline SYNOD_ABI::coordination::detail {
@@ -82,5 +80,3 @@ class name_turns : public std::enable_shared_from_this<name_turns> {
 };
 
 }  // namespace synod::inline SYNOD_ABI::coordination::detail
-
-#include "synod/base/detail/restore_macros.inc"

@@ -2,15 +2,13 @@
 // What the handles of mutexes, semaphores and elections share.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <cstdint>
 #include <functional>
 #include <memory>
 #include <string>
 #include <utility>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/base/detail/linkage.hpp"
 #include "synod/coordination/detail/lock_backend.hpp"
 #include "synod/coordination/lock_guard.hpp"
@@ -65,5 +63,3 @@ class named_lock {
 #if !defined(SYNOD_SEPARATE_COMPILATION)
 #include "synod/coordination/detail/named_lock.ipp"
 #endif
-
-#include "synod/base/detail/restore_macros.inc"

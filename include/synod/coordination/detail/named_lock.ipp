@@ -2,8 +2,6 @@
 // The definitions of coordination/detail/named_lock.hpp.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include "synod/coordination/detail/named_lock.hpp"
 #include "synod/coordination/detail/retry_rule.hpp"
 
@@ -20,7 +18,7 @@ SYNOD_LAZY_INLINE void named_lock::acquire(lock_calls::acquire call, call_option
                                            completion<lock_guard> const& then) const {
   call.name = name_;
   call.lock_delay = lock_delay_;
-  bool const waits = SYNOD_MUTANT(outage_ends_the_wait, !call.max_wait, false);
+  bool const waits = !call.max_wait;
   if (!waits) return attempt(call, options, then, nullptr);
   call_options chosen = options;
   if (!chosen.timeout) chosen.timeout = backend_->timeout;
@@ -75,7 +73,7 @@ SYNOD_LAZY_INLINE void named_lock::acquire_under(std::shared_ptr<lock_backend co
                                                  completion<lock_guard> const& then,
                                                  wait_ptr const& progress) {
   call.lease = owner.id();
-  call.request = SYNOD_MUTANT(lock_handle_is_reentrant, owner.next_request(), 1);
+  call.request = owner.next_request();
   if (!call.max_wait) call.max_wait = options.timeout;
   backend->acquire(
       owner, call, options,
@@ -92,5 +90,3 @@ SYNOD_LAZY_INLINE void named_lock::acquire_under(std::shared_ptr<lock_backend co
 }
 
 }  // namespace synod::inline SYNOD_ABI::coordination::detail
-
-#include "synod/base/detail/restore_macros.inc"

@@ -2,8 +2,6 @@
 // The definitions of coordination/queue_machine.hpp that manage and inspect topics and groups.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include "synod/coordination/queue_machine.hpp"
 
 namespace synod::inline SYNOD_ABI::coordination {
@@ -164,8 +162,7 @@ SYNOD_LAZY_INLINE fallible<> queue_machine::apply(context const& in,
   topic_state& topic = topics[call.topic];
   for (auto& each : topic.groups) each.second.end_receives(in, receives);
   deadlines.erase({topic.scheduled, call.topic});
-  if (SYNOD_MUTANT(queue_reuses_offsets, synod::detail::has_history_rules, false))
-    offset_gaps.erase(call.topic, topic.produced);
+  if (synod::detail::has_history_rules) offset_gaps.erase(call.topic, topic.produced);
   topics.erase(call.topic);
   extras.erase(call.topic);
   details.erase(call.topic);
@@ -245,5 +242,3 @@ SYNOD_LAZY_INLINE fallible<queue_calls::purge_result> queue_machine::apply(
 }
 
 }  // namespace synod::inline SYNOD_ABI::coordination
-
-#include "synod/base/detail/restore_macros.inc"

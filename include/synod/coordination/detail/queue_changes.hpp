@@ -2,12 +2,10 @@
 // Commands that change only some of a topic's settings.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <cstdint>
 #include <string>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/coordination/queue_calls.hpp"
 
 namespace synod::inline SYNOD_ABI::detail {
@@ -49,5 +47,3 @@ Settings merged_settings(Settings given, std::uint32_t unchanged, Settings const
 }
 
 }  // namespace synod::inline SYNOD_ABI::detail
-
-#include "synod/base/detail/restore_macros.inc"

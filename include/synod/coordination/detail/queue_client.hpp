@@ -2,8 +2,6 @@
 // What the handles of one `queue` share: a channel, and a lease that is obtained on demand.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <atomic>
 #include <functional>
 #include <memory>
@@ -12,7 +10,7 @@
 #include <utility>
 #include <vector>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/base/detail/linkage.hpp"
 #include "synod/coordination/detail/lease_source.hpp"
 #include "synod/coordination/queue_machine.hpp"
@@ -101,7 +99,7 @@ class queue_client : public std::enable_shared_from_this<queue_client> {
     }
   }
 
-  /// Leaves out the reason if the cluster does not know it yet.
+  /// Leaves out the reason if the cluster does not know it yet, or has no room for it.
   SYNOD_LAZY void send_nack(coordination::queue_calls::nack const& call,
                             call_options const& options, completion<void> then);
 
@@ -126,5 +124,3 @@ class queue_client : public std::enable_shared_from_this<queue_client> {
 #if !defined(SYNOD_SEPARATE_COMPILATION)
 #include "synod/coordination/detail/queue_client.ipp"
 #endif
-
-#include "synod/base/detail/restore_macros.inc"

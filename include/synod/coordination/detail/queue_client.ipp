@@ -2,8 +2,6 @@
 // The definitions of coordination/detail/queue_client.hpp.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include "synod/coordination/detail/queue_client.hpp"
 
 namespace synod::inline SYNOD_ABI::detail {
@@ -36,8 +34,11 @@ SYNOD_LAZY_INLINE void queue_client::send_nack(coordination::queue_calls::nack c
            [to = to_,
             plain = coordination::queue_calls::nack{call.receipts, call.delay, call.dead_letter},
             options, done = std::move(then)](reply<void> const& outcome) {
-             outcome.status() == call_status::not_understood ? to.send(plain, options, done)
-                                                             : done(outcome);
+             call_status const status = outcome.status();
+             bool const is_for_reason =
+                 status == call_status::not_understood || status == call_status::over_quota ||
+                 status == call_status::disk_full || status == call_status::log_full;
+             is_for_reason ? to.send(plain, options, done) : done(outcome);
            });
 }
 
@@ -92,5 +93,3 @@ SYNOD_LAZY_INLINE void queue_client::on_failure(receiving_ptr const& op, call_st
 }
 
 }  // namespace synod::inline SYNOD_ABI::detail
-
-#include "synod/base/detail/restore_macros.inc"

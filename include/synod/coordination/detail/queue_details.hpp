@@ -2,16 +2,14 @@
 // What version 2 of `queue_machine` adds to a topic, and its rules that need no other state.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <cstddef>
 #include <cstdint>
 #include <string>
 #include <string_view>
 #include <utility>
 
-#include "synod/base/abi.hpp"
-#include "synod/base/any_duration.hpp"
+#include "synod/base/detail/abi.hpp"
+#include "synod/base/detail/any_duration.hpp"
 #include "synod/base/detail/linkage.hpp"
 #include "synod/coordination/queue_calls.hpp"
 #include "synod/machine/cow_map.hpp"
@@ -71,5 +69,3 @@ struct queue_details {
 };
 
 }  // namespace synod::inline SYNOD_ABI::detail
-
-#include "synod/base/detail/restore_macros.inc"

@@ -2,18 +2,15 @@
 // The delivery state of a consumer group, and the receives that wait for or hold its messages.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <cstdint>
 #include <string>
 #include <utility>
 #include <vector>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/base/detail/linkage.hpp"
-#include "synod/base/mutant.hpp"
-#include "synod/machine/context.hpp"
 #include "synod/machine/cow_map.hpp"
+#include "synod/machine/detail/context.hpp"
 
 namespace synod::inline SYNOD_ABI::detail {
 
@@ -98,5 +95,3 @@ struct queue_group {
 #if !defined(SYNOD_SEPARATE_COMPILATION)
 #include "synod/coordination/detail/queue_group.ipp"
 #endif
-
-#include "synod/base/detail/restore_macros.inc"

@@ -2,8 +2,6 @@
 // The definitions of coordination/detail/queue_group.hpp.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include "synod/coordination/detail/queue_group.hpp"
 
 namespace synod::inline SYNOD_ABI::detail {
@@ -14,8 +12,7 @@ SYNOD_LAZY_INLINE void queue_receives::release_one(receive_id id) {
 }
 
 SYNOD_LAZY_INLINE void queue_backlog::add(std::string const& key, std::uint64_t offset) {
-  if (key.empty() ||
-      SYNOD_MUTANT(queue_ignores_keys, by_key.insert({{key, 0}, true}).second, true)) {
+  if (key.empty() || by_key.insert({{key, 0}, true}).second) {
     ready.insert({offset, 0});
   } else {
     by_key.insert({{key, offset}, true});
@@ -38,8 +35,7 @@ SYNOD_LAZY_INLINE queue_hold const* queue_group::held_by(receive_id id,
                                                          std::uint64_t offset) const {
   auto const found = holds.find(offset);
   if (found == holds.end()) return nullptr;
-  return SYNOD_MUTANT(queue_ignores_the_holder, found->second.by == id, true) ? &found->second
-                                                                              : nullptr;
+  return found->second.by == id ? &found->second : nullptr;
 }
 
 SYNOD_LAZY_INLINE void queue_group::hold(std::uint64_t offset, queue_hold const& how) {
@@ -98,7 +94,7 @@ SYNOD_LAZY_INLINE std::uint64_t queue_group::next_waiter() const {
 SYNOD_LAZY_INLINE receive_id queue_group::wake(context const& in, std::uint64_t ticket) {
   receive_id const id = waiters[ticket];
   waiters.erase(ticket);
-  if (SYNOD_MUTANT(queue_wakes_nobody, true, false)) in.wake(queue_wake_space, ticket);
+  in.wake(queue_wake_space, ticket);
   return id;
 }
 
@@ -110,5 +106,3 @@ SYNOD_LAZY_INLINE void queue_group::end_receives(context const& in, queue_receiv
 }
 
 }  // namespace synod::inline SYNOD_ABI::detail
-
-#include "synod/base/detail/restore_macros.inc"

@@ -2,8 +2,6 @@
 // The definitions of coordination/queue_machine.hpp for producers and consumers.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include "synod/coordination/queue_machine.hpp"
 
 namespace synod::inline SYNOD_ABI::coordination {
@@ -16,8 +14,7 @@ SYNOD_LAZY_INLINE fallible<> queue_machine::validate(context const& in,
 
 SYNOD_LAZY_INLINE fallible<std::vector<std::uint64_t>> queue_machine::apply(
     context const& in, queue_calls::settle const& call) {
-  auto const valid =
-      SYNOD_MUTANT(queue_settles_in_part, validate(in, call), check_messages(in, call.produce));
+  auto const valid = validate(in, call);
   if (!valid) return valid.status();
   (void)apply(in, queue_calls::acknowledge{call.acknowledge});
   return append(in, call.produce, call.delay);
@@ -30,7 +27,7 @@ SYNOD_LAZY_INLINE fallible<queue_calls::producer_position> queue_machine::apply(
     if (producers.by_name.size() >= max_producers) return call_status::too_many_producers;
   }
   auto& opened = producers.keep_until(call.name, in.now + producer_ttl);
-  opened.epoch = SYNOD_MUTANT(queue_reuses_epochs, ++producers.last_epoch, opened.epoch + 1);
+  opened.epoch = ++producers.last_epoch;
   return queue_calls::producer_position{opened.epoch, opened.next_sequence};
 }
 
@@ -46,8 +43,7 @@ SYNOD_LAZY_INLINE fallible<std::vector<std::uint64_t>> queue_machine::apply(
   if (auto const valid = check_messages(in, fresh); !valid) return valid.status();
   auto& sender = producers.keep_until(call.producer, in.now + producer_ttl);
   for (std::uint64_t const offset : append(in, fresh)) {
-    if (SYNOD_MUTANT(queue_numbers_batches, true, offsets.empty()))
-      sender.remember(call.messages[offsets.size()], offset, max_operations);
+    sender.remember(call.messages[offsets.size()], offset, max_operations);
     offsets.push_back(offset);
   }
   return offsets;
@@ -95,8 +91,7 @@ SYNOD_LAZY_INLINE blocking<std::vector<message>> queue_machine::query(
 
 SYNOD_LAZY_INLINE void queue_machine::apply(context const& in, queue_calls::withdraw const& call) {
   receive_id const id{call.lease.value, call.request};
-  if (receives.open.contains(id))
-    dispatch(in, end_receive(in, id, SYNOD_MUTANT(queue_counts_withdrawals, false, true)));
+  if (receives.open.contains(id)) dispatch(in, end_receive(in, id, false));
 }
 
 SYNOD_LAZY_INLINE fallible<> queue_machine::apply(context const& in,
@@ -136,6 +131,11 @@ SYNOD_LAZY_INLINE fallible<> queue_machine::apply(context const& in,
 SYNOD_LAZY_INLINE bool queue_machine::query(queue_calls::is_receiving const& call) const {
   auto const first = receives.open.lower_bound({call.holder.value, 0});
   return first != receives.open.end() && first->first.first == call.holder.value;
+}
+
+SYNOD_LAZY_INLINE bool queue_machine::allowed_when_full(queue_calls::receive const& call) const {
+  auto const* const group = find_group(call.topic, call.group);
+  return receives.open.size() < 1024 && group != nullptr && group->dead.size() < 64;
 }
 
 // An unknown receipt passes: the command is then rejected, or this node has yet to see the receive.
@@ -178,8 +178,7 @@ SYNOD_LAZY_INLINE void queue_machine::expire(context const& in) {
   };
   for (; is_due(producers.deadlines); --budget) {
     std::string const name = producers.deadlines.begin()->first.second;
-    SYNOD_MUTANT(queue_forgets_idle_producers, in.version >= 3, false) ? producers.shrink(name)
-                                                                       : producers.erase(name);
+    in.version >= 3 ? producers.shrink(name) : producers.erase(name);
   }
   while (is_due(deadlines)) {
     std::string const name = deadlines.begin()->first.second;
@@ -299,8 +298,7 @@ SYNOD_LAZY_INLINE fallible<> queue_machine::check_receive(context const& in,
   if (find_group(call.topic, call.group) != nullptr) return {};
   if (!call.create) return call_status::not_found;
   topic_state const* const topic = find_topic(call.topic);
-  if (SYNOD_MUTANT(queue_hides_the_gap, in.version >= 3, false) && topic != nullptr &&
-      topic->missed(offset_gaps.skipped_in(call.topic)) != 0)
+  if (in.version >= 3 && topic != nullptr && topic->missed(offset_gaps.skipped_in(call.topic)) != 0)
     return call_status::late_group;
   return {};
 }
@@ -309,8 +307,7 @@ SYNOD_LAZY_INLINE fallible<> queue_machine::check_receipts(std::vector<receipt> 
   if (all.size() > max_operations) return call_status::too_many_operations;
   for (receipt const& one : all) {
     auto const* const from = receive_of(one);
-    if (from == nullptr || SYNOD_MUTANT(queue_ignores_tickets, from->ticket != one.ticket, false))
-      return call_status::stale_receipt;
+    if (from == nullptr || from->ticket != one.ticket) return call_status::stale_receipt;
     if (!find_group(from->topic, from->group)->held_by({one.holder.value, one.request}, one.offset))
       return call_status::stale_receipt;
   }
@@ -464,5 +461,3 @@ SYNOD_LAZY_INLINE void queue_machine::era_began(context const&, era const& begun
 }
 
 }  // namespace synod::inline SYNOD_ABI::coordination
-
-#include "synod/base/detail/restore_macros.inc"

@@ -2,17 +2,15 @@
 // Keeps the offsets of a topic rising across its deletion and across eras.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <string>
 #include <utility>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/machine/cow_map.hpp"
-#include "synod/machine/era.hpp"
+#include "synod/machine/detail/era.hpp"
 
 namespace synod::inline SYNOD_ABI::detail {
 
@@ -54,5 +52,3 @@ struct queue_offset_gaps {
 };
 
 }  // namespace synod::inline SYNOD_ABI::detail
-
-#include "synod/base/detail/restore_macros.inc"

@@ -2,16 +2,13 @@
 // Epochs and sequence numbers of named producers, which make a repeated produce harmless.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <cstdint>
 #include <string>
 #include <utility>
 #include <vector>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/base/detail/linkage.hpp"
-#include "synod/base/mutant.hpp"
 #include "synod/coordination/queue_calls.hpp"
 #include "synod/hash/detail/private_xxhash.hpp"
 #include "synod/machine/cow_map.hpp"
@@ -54,5 +51,3 @@ struct queue_producers {
 #if !defined(SYNOD_SEPARATE_COMPILATION)
 #include "synod/coordination/detail/queue_producers.ipp"
 #endif
-
-#include "synod/base/detail/restore_macros.inc"

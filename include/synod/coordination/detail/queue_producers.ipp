@@ -2,8 +2,6 @@
 // The definitions of coordination/detail/queue_producers.hpp.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include "synod/coordination/detail/queue_producers.hpp"
 
 namespace synod::inline SYNOD_ABI::detail {
@@ -17,16 +15,13 @@ SYNOD_LAZY_INLINE std::uint64_t queue_producer::checksum(coordination::outgoing 
 
 SYNOD_LAZY_INLINE fallible<std::vector<std::uint64_t>> queue_producer::duplicates(
     coordination::queue_calls::produce_in_sequence const& batch) const {
-  if (SYNOD_MUTANT(queue_accepts_old_epochs, batch.epoch != epoch, false))
-    return call_status::stale_producer;
-  if (SYNOD_MUTANT(queue_accepts_gaps, batch.sequence > next_sequence, false))
-    return call_status::sequence_gap;
+  if (batch.epoch != epoch) return call_status::stale_producer;
+  if (batch.sequence > next_sequence) return call_status::sequence_gap;
   std::vector<std::uint64_t> offsets;
   for (coordination::outgoing const& one : batch.messages) {
     std::uint64_t const sequence = batch.sequence + offsets.size();
     auto const found = recent.find(sequence);
-    if (SYNOD_MUTANT(queue_appends_old_retries, sequence >= next_sequence, found == recent.end()))
-      break;
+    if (sequence >= next_sequence) break;
     if (found == recent.end()) return call_status::stale_producer;
     if (found->second.checksum != checksum(one)) return call_status::sequence_gap;
     offsets.push_back(found->second.offset);
@@ -61,5 +56,3 @@ SYNOD_LAZY_INLINE void queue_producers::erase(std::string const& name) {
 }
 
 }  // namespace synod::inline SYNOD_ABI::detail
-
-#include "synod/base/detail/restore_macros.inc"

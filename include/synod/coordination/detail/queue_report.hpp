@@ -2,16 +2,14 @@
 // The metrics and the status table of a `queue_machine`.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <string>
 #include <vector>
 
-#include "synod/base/abi.hpp"
-#include "synod/base/time.hpp"
+#include "synod/base/detail/abi.hpp"
+#include "synod/base/detail/time.hpp"
 #include "synod/coordination/detail/queue_topic.hpp"
 #include "synod/coordination/queue_calls.hpp"
 
@@ -112,5 +110,3 @@ void report_queues(auto const& machine, auto& to) {
 }
 
 }  // namespace synod::inline SYNOD_ABI::detail
-
-#include "synod/base/detail/restore_macros.inc"

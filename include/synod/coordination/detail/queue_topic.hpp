@@ -2,8 +2,6 @@
 // The messages of one topic: their delivery to its groups, and their retention.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <algorithm>
 #include <cstdint>
 #include <map>
@@ -11,10 +9,9 @@
 #include <string_view>
 #include <utility>
 
-#include "synod/base/abi.hpp"
-#include "synod/base/any_duration.hpp"
+#include "synod/base/detail/abi.hpp"
+#include "synod/base/detail/any_duration.hpp"
 #include "synod/base/detail/linkage.hpp"
-#include "synod/base/mutant.hpp"
 #include "synod/coordination/detail/queue_details.hpp"
 #include "synod/coordination/detail/queue_group.hpp"
 #include "synod/coordination/queue_calls.hpp"
@@ -159,5 +156,3 @@ struct queue_topic {
 #if !defined(SYNOD_SEPARATE_COMPILATION)
 #include "synod/coordination/detail/queue_topic.ipp"
 #endif
-
-#include "synod/base/detail/restore_macros.inc"

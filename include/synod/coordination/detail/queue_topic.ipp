@@ -2,8 +2,6 @@
 // The definitions of coordination/detail/queue_topic.hpp.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include "synod/coordination/detail/queue_topic.hpp"
 
 namespace synod::inline SYNOD_ABI::detail {
@@ -55,7 +53,7 @@ SYNOD_LAZY_INLINE instant queue_topic::start_of(queue_details const* details,
 
 SYNOD_LAZY_INLINE std::uint64_t queue_topic::charged_groups(queue_extras const* extras) const {
   bool const is_charged = extras != nullptr && !groups.empty();
-  return SYNOD_MUTANT(queue_groups_are_free, is_charged, false) ? groups.size() - 1 : 0;
+  return is_charged ? groups.size() - 1 : 0;
 }
 
 SYNOD_LAZY_INLINE std::uint64_t queue_topic::charged_bytes(queue_extras const* extras) const {
@@ -64,7 +62,7 @@ SYNOD_LAZY_INLINE std::uint64_t queue_topic::charged_bytes(queue_extras const* e
 
 SYNOD_LAZY_INLINE bool queue_topic::is_freed_by(queue_group const& group, std::uint64_t offset,
                                                 instant now) const {
-  return SYNOD_MUTANT(queue_forgets_slower_groups, is_done(offset, &group), true) &&
+  return is_done(offset, &group) &&
          (settings.min_age.count() == 0 || record(offset).produced_at + settings.min_age <= now);
 }
 
@@ -94,10 +92,10 @@ SYNOD_LAZY_INLINE std::uint64_t queue_topic::append(queue_scope const& with,
   records.insert({++produced, {one.key, one.body, with.now}});
   bytes += queued_bytes(one);
   if (with.extras != nullptr) with.extras->index_bytes += index_bytes(one);
-  if (with.extras != nullptr && SYNOD_MUTANT(queue_ignores_delay, delay != duration{}, false)) {
+  if (with.extras != nullptr && delay != duration{}) {
     with.extras->due_at.insert({produced, with.now + delay});
     with.extras->schedule.insert({{(with.now + delay).ns, produced}, true});
-    if (with.details != nullptr && SYNOD_MUTANT(queue_drops_before_due, true, false))
+    if (with.details != nullptr)
       with.details->add_delayed(produced, with.now + delay, queued_bytes(one), index_bytes(one));
   } else {
     publish(one.key, produced);
@@ -115,7 +113,7 @@ SYNOD_LAZY_INLINE void queue_topic::assign(queue_scope const& with, queue_group&
   queue_page page{to.limit, max_bytes};
   auto& ready = group.backlog.ready;
   for (auto at = ready.begin(); at != ready.end(); at = ready.erase(at)) {
-    if (SYNOD_MUTANT(queue_retries_whole_batches, with.extras != nullptr, false))
+    if (with.extras != nullptr)
       page.max_items = std::min(page.max_items, batch_limit(to.limit, at->second));
     if (!page.admit(queued_bytes(record(at->first)))) break;
     group.hold(at->first, {id, at->second + 1, deadline});
@@ -138,15 +136,13 @@ SYNOD_LAZY_INLINE void queue_topic::retry(queue_scope const& with, queue_group& 
   note_return(with, offset);
   std::uint64_t const deliveries = group.end_hold(with.receives, offset).deliveries;
   std::uint64_t const limit = settings.max_deliveries;
-  if (failure.cause == failure_cause::given_up ||
-      (limit != 0 &&
-       SYNOD_MUTANT(queue_delivers_once_too_often, deliveries >= limit, deliveries > limit)))
+  if (failure.cause == failure_cause::given_up || (limit != 0 && deliveries >= limit))
     return bury(with, group, offset, deliveries, failure);
   duration delay = failure.delay;
   if (with.details != nullptr && delay == coordination::queue_calls::nack::no_delay) {
     delay = {};
   } else if (with.details != nullptr && delay == duration{} &&
-             SYNOD_MUTANT(queue_retries_at_once, failure.cause != failure_cause::unknown, false)) {
+             failure.cause != failure_cause::unknown) {
     delay = backoff_after(with.details->backoff, deliveries);
   }
   group.requeue(offset, deliveries, with.now, delay);
@@ -315,7 +311,7 @@ SYNOD_LAZY_INLINE void queue_topic::drop(queue_scope const& with, std::uint64_t 
   for (auto& [name, group] : groups) {
     if (group.done.contains(offset)) continue;
     if (is_published) group.remove(with.receives, record(offset).key, offset);
-    group.dropped += SYNOD_MUTANT(queue_drops_silently, 1U, 0U);
+    group.dropped += 1U;
   }
   erase(with, offset);
 }
@@ -329,7 +325,7 @@ SYNOD_LAZY_INLINE void queue_topic::drop_oldest(queue_scope const& with) {
       if (is_next_offset) return;
       with.details->by_start.erase({since.ns, offset});
     }
-    if (SYNOD_MUTANT(queue_drops_in_flight, is_in_flight(offset), false)) return;
+    if (is_in_flight(offset)) return;
   }
   drop(with, offset);
 }
@@ -379,5 +375,3 @@ SYNOD_LAZY_INLINE std::uint64_t queue_topic::next_retry(queue_group const& group
 }
 
 }  // namespace synod::inline SYNOD_ABI::detail
-
-#include "synod/base/detail/restore_macros.inc"

@@ -2,8 +2,6 @@
 // Keeps one instance registered.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <functional>
 #include <memory>
 #include <mutex>
@@ -11,9 +9,8 @@
 #include <string>
 #include <utility>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/base/detail/linkage.hpp"
-#include "synod/base/mutant.hpp"
 #include "synod/coordination/detail/registry_backend.hpp"
 
 namespace synod::inline SYNOD_ABI::coordination::detail {
@@ -59,5 +56,3 @@ class registrar : public std::enable_shared_from_this<registrar> {
 #if !defined(SYNOD_SEPARATE_COMPILATION)
 #include "synod/coordination/detail/registrar.ipp"
 #endif
-
-#include "synod/base/detail/restore_macros.inc"

@@ -2,8 +2,6 @@
 // The definitions of coordination/detail/registrar.hpp.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include "synod/coordination/detail/registrar.hpp"
 
 namespace synod::inline SYNOD_ABI::coordination::detail {
@@ -38,9 +36,8 @@ SYNOD_LAZY_INLINE void registrar::keep(lease const& owner, registry_calls::add c
   if (auto const replaced = std::exchange(previous_, call))
     backend_->remove(*replaced, {}, [](reply<void>) {});
   if (!replace_claim(added)) return added->release({}, [](reply<void>) {});
-  if (SYNOD_MUTANT(lost_instance_stays_away, !leases_->is_automatic(), true)) return;
-  lease_access::keeper_of(owner).revokes_when_late =
-      SYNOD_MUTANT(outage_unlists_instances, false, true);
+  if (!leases_->is_automatic()) return;
+  lease_access::keeper_of(owner).revokes_when_late = false;
   on_loss_ = added->lost.subscribe([weak = weak_from_this()] {
     if (auto const self = weak.lock()) self->add_later(short_pause);
   });
@@ -64,5 +61,3 @@ SYNOD_LAZY_INLINE void registrar::add_later(duration pause) {
 }
 
 }  // namespace synod::inline SYNOD_ABI::coordination::detail
-
-#include "synod/base/detail/restore_macros.inc"

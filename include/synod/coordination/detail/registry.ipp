@@ -2,8 +2,6 @@
 // The definitions of coordination/registry.hpp.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include "synod/coordination/registry.hpp"
 
 namespace synod::inline SYNOD_ABI::coordination {
@@ -51,5 +49,3 @@ SYNOD_LAZY_INLINE service_view registry::view_from(reply<instance_list> const& f
 }
 
 }  // namespace synod::inline SYNOD_ABI::coordination
-
-#include "synod/base/detail/restore_macros.inc"

@@ -2,12 +2,10 @@
 // What the service registry needs from an engine, and how synod provides it.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <memory>
 #include <utility>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/base/detail/linkage.hpp"
 #include "synod/coordination/detail/backend_ref.hpp"
 #include "synod/coordination/detail/held_claim.hpp"
@@ -46,5 +44,3 @@ using registry_connection = backend_ref<registry_backend, registry_on_synod>;
 #if !defined(SYNOD_SEPARATE_COMPILATION)
 #include "synod/coordination/detail/registry_backend.ipp"
 #endif
-
-#include "synod/base/detail/restore_macros.inc"

@@ -2,8 +2,6 @@
 // The definitions of coordination/registry_machine.hpp.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include "synod/coordination/registry_machine.hpp"
 
 namespace synod::inline SYNOD_ABI::coordination {
@@ -49,7 +47,6 @@ SYNOD_LAZY_INLINE blocking<fallible<instance_list>> registry_machine::query(
 }
 
 SYNOD_LAZY_INLINE void registry_machine::lease_ended(context const& in, lease_id ended) {
-  if (SYNOD_MUTANT(instance_outlives_lease, false, true)) return;
   for (;;) {
     auto const next = by_request.lower_bound({ended.value, 0});
     if (next == by_request.end() || next->first.first != ended.value) return;
@@ -99,5 +96,3 @@ SYNOD_LAZY_INLINE void registry_machine::era_began(context const&, era const& be
 }
 
 }  // namespace synod::inline SYNOD_ABI::coordination
-
-#include "synod/base/detail/restore_macros.inc"

@@ -2,11 +2,9 @@
 // When and how often waits, observers and views try again.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/base/detail/backoff.hpp"
-#include "synod/service/lease.hpp"
+#include "synod/service/detail/lease.hpp"
 
 namespace synod::inline SYNOD_ABI::coordination::detail {
 
@@ -21,5 +19,3 @@ constexpr bool is_worth_retrying(call_status status) noexcept {
 inline constexpr synod::detail::backoff standing_pauses{milliseconds(100), seconds(2)};
 
 }  // namespace synod::inline SYNOD_ABI::coordination::detail
-
-#include "synod/base/detail/restore_macros.inc"

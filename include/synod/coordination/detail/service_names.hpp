@@ -2,8 +2,8 @@
 // Makes the service layer's internals visible in `coordination::detail`.
 #pragma once
 
-#include "synod/base/abi.hpp"
-#include "synod/service/operation.hpp"
+#include "synod/base/detail/abi.hpp"
+#include "synod/service/detail/operation.hpp"
 
 namespace synod::inline SYNOD_ABI::coordination::detail {
 

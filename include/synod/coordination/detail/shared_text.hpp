@@ -2,8 +2,6 @@
 // An immutable string of one pointer and one allocation, shared between its copies.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <algorithm>
 #include <atomic>
 #include <compare>
@@ -13,8 +11,8 @@
 #include <string_view>
 #include <utility>
 
-#include "synod/base/abi.hpp"
 #include "synod/base/compiler.hpp"
+#include "synod/base/detail/abi.hpp"
 
 namespace synod::inline SYNOD_ABI::detail::mvcc {
 
@@ -78,5 +76,3 @@ class shared_text {
 };
 
 }  // namespace synod::inline SYNOD_ABI::detail::mvcc
-
-#include "synod/base/detail/restore_macros.inc"

@@ -2,8 +2,6 @@
 // Reports a piece of replicated state whenever it has changed.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <atomic>
 #include <functional>
 #include <memory>
@@ -11,11 +9,11 @@
 #include <optional>
 #include <utility>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/coordination/detail/retry_rule.hpp"
 #include "synod/coordination/detail/service_names.hpp"
-#include "synod/service/lease.hpp"
-#include "synod/service/operation.hpp"
+#include "synod/service/detail/lease.hpp"
+#include "synod/service/detail/operation.hpp"
 
 namespace synod::inline SYNOD_ABI::coordination::detail {
 
@@ -105,5 +103,3 @@ class state_observer : public std::enable_shared_from_this<state_observer<State>
 };
 
 }  // namespace synod::inline SYNOD_ABI::coordination::detail
-
-#include "synod/base/detail/restore_macros.inc"

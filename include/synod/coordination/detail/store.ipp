@@ -2,8 +2,6 @@
 // The definitions of coordination/store.hpp.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include "synod/coordination/store.hpp"
 
 namespace synod::inline SYNOD_ABI::coordination {
@@ -27,5 +25,3 @@ SYNOD_INLINE paged_view<std::string> store::lease_keys(lease_id id,
 }
 
 }  // namespace synod::inline SYNOD_ABI::coordination
-
-#include "synod/base/detail/restore_macros.inc"

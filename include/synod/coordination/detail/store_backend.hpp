@@ -2,15 +2,13 @@
 // What the `store` handle needs of a server, and its implementation on `store_machine`.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <memory>
 #include <optional>
 #include <string>
 #include <utility>
 #include <variant>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/base/detail/linkage.hpp"
 #include "synod/coordination/store_machine.hpp"
 #include "synod/service/detail/channel.hpp"
@@ -83,5 +81,3 @@ SYNOD_LAZY backend_ptr store_on_synod(channel<coordination::store_machine> machi
 #if !defined(SYNOD_SEPARATE_COMPILATION)
 #include "synod/coordination/detail/store_backend.ipp"
 #endif
-
-#include "synod/base/detail/restore_macros.inc"

@@ -2,8 +2,6 @@
 // The definitions of coordination/detail/store_backend.hpp.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include "synod/coordination/detail/store_backend.hpp"
 #include "synod/coordination/detail/store_txn.hpp"
 
@@ -54,5 +52,3 @@ SYNOD_LAZY_INLINE backend_ptr store_on_synod(channel<coordination::store_machine
 }
 
 }  // namespace synod::inline SYNOD_ABI::detail::mvcc
-
-#include "synod/base/detail/restore_macros.inc"

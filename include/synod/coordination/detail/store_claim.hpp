@@ -2,8 +2,6 @@
 // Creates the key of a lock request or registration, and withdraws it after a failure.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <array>
 #include <charconv>
 #include <compare>
@@ -17,11 +15,10 @@
 #include <string>
 #include <utility>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/base/detail/backoff.hpp"
-#include "synod/base/mutant.hpp"
 #include "synod/coordination/detail/store_steps.hpp"
-#include "synod/service/lease.hpp"
+#include "synod/service/detail/lease.hpp"
 
 namespace synod::inline SYNOD_ABI::coordination::detail {
 
@@ -33,8 +30,7 @@ inline std::string lease_in_hex(lease_id id) {
 /// The end of a claim's key. No key is used twice, so a delayed delete is harmless.
 inline std::string claim_suffix(lease_id id, std::uint64_t request) {
   std::string suffix = lease_in_hex(id);
-  if (SYNOD_MUTANT(claims_share_a_key, request != 1, false))
-    suffix.append("-").append(std::to_string(request));
+  if (request != 1) suffix.append("-").append(std::to_string(request));
   return suffix;
 }
 
@@ -74,8 +70,7 @@ class granted_claims : public std::enable_shared_from_this<granted_claims> {
   void remove(claim_id const& id) { take(id); }
   /// Other clients may still hold locks that the restore has removed, for up to `delay`.
   void on_restore(duration delay) {
-    if (SYNOD_MUTANT(etcd_restore_grants_locks, true, false))
-      grants_from_ = store_->clock().now() + delay;
+    grants_from_ = store_->clock().now() + delay;
     while (auto const first = after({})) abandon(first->id);
   }
   /// For how long no lock may be granted.
@@ -85,8 +80,7 @@ class granted_claims : public std::enable_shared_from_this<granted_claims> {
   void verify() { verify_after({}, 0, ++round_); }
   /// Only those of this lease, unless the last such check is still in flight.
   void verify(lease_id owner) {
-    if (SYNOD_MUTANT(etcd_holder_misses_deletion, verifying_.insert(owner.value).second, false))
-      verify_after({owner.value}, owner.value, 0);
+    if (verifying_.insert(owner.value).second) verify_after({owner.value}, owner.value, 0);
   }
 
  private:
@@ -178,7 +172,6 @@ class store_claim : public std::enable_shared_from_this<store_claim> {
     auto const self = shared_from_this();
     store_calls::txn request{
         {store_calls::is_unchanged(barrier_)}, {put_}, {store_calls::range{{barrier_.key}}}};
-    if (SYNOD_MUTANT(late_claim_is_accepted, false, true)) request.compares.clear();
     steps().send_or_resolve(
         request,
         [self, next](store_result const& outcome) {
@@ -264,5 +257,3 @@ class store_claim : public std::enable_shared_from_this<store_claim> {
 };
 
 }  // namespace synod::inline SYNOD_ABI::coordination::detail
-
-#include "synod/base/detail/restore_macros.inc"

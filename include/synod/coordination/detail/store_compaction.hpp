@@ -2,14 +2,12 @@
 // Removes compacted history after a grace period, in bounded steps.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <cstddef>
 #include <cstdint>
 #include <optional>
 #include <vector>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/base/detail/linkage.hpp"
 #include "synod/coordination/detail/store_versions.hpp"
 
@@ -45,5 +43,3 @@ struct compaction {
 #if !defined(SYNOD_SEPARATE_COMPILATION)
 #include "synod/coordination/detail/store_compaction.ipp"
 #endif
-
-#include "synod/base/detail/restore_macros.inc"

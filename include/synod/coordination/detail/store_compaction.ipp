@@ -2,8 +2,6 @@
 // The definitions of coordination/detail/store_compaction.hpp.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include "synod/coordination/detail/store_compaction.hpp"
 
 namespace synod::inline SYNOD_ABI::detail::mvcc {
@@ -32,15 +30,13 @@ SYNOD_LAZY_INLINE void compaction::step(versions& data, instant now) {
 SYNOD_LAZY_INLINE void compaction::remove(versions& data, std::uint64_t events) {
   for (; next_step && events != 0; --events) {
     auto const oldest = data.log.begin();
-    if (oldest != data.log.end() &&
-        oldest->first.revision < SYNOD_MUTANT(store_compacts_boundary, retained, retained + 1)) {
+    if (oldest != data.log.end() && oldest->first.revision < retained) {
       data.undo.erase({oldest->second.key, oldest->first});
       data.log.erase(oldest);
     } else if (auto const kept = data.log.find({retained, stripped++}); kept != data.log.end()) {
       record& replaced = data.undo[{kept->second.key, kept->first}];
       // If it was written in the same revision, it is an event itself.
-      if (SYNOD_MUTANT(store_strips_boundary_event, replaced.mod_revision < retained, true))
-        replaced = {};
+      if (replaced.mod_revision < retained) replaced = {};
     } else {
       next_step.reset();
     }
@@ -48,5 +44,3 @@ SYNOD_LAZY_INLINE void compaction::remove(versions& data, std::uint64_t events) 
 }
 
 }  // namespace synod::inline SYNOD_ABI::detail::mvcc
-
-#include "synod/base/detail/restore_macros.inc"

@@ -3,8 +3,6 @@
 // random ID of the addition that wrote it. Its mod revision is the version.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <algorithm>
 #include <atomic>
 #include <charconv>
@@ -15,8 +13,8 @@
 #include <string>
 #include <utility>
 
-#include "synod/base/abi.hpp"
-#include "synod/base/random.hpp"
+#include "synod/base/detail/abi.hpp"
+#include "synod/base/detail/random.hpp"
 #include "synod/coordination/detail/counter_backend.hpp"
 #include "synod/coordination/detail/name_turns.hpp"
 
@@ -90,9 +88,7 @@ class store_addition : public std::enable_shared_from_this<store_addition> {
         [self](store_result const& outcome) {
           outcome.succeeded ? self->finish(outcome.revision) : self->retry(outcome);
         },
-        [self, request, revision] {
-          SYNOD_MUTANT(lost_addition_is_repeated, self->resolve(request, revision), self->read());
-        });
+        [self, request, revision] { self->resolve(request, revision); });
   }
   /// At most one copy of the request succeeds. If this one fails, none will any more, and the first
   /// change after `revision` shows whether one did.
@@ -180,5 +176,3 @@ class store_counters final : public counter_backend {
 };
 
 }  // namespace synod::inline SYNOD_ABI::coordination::detail
-
-#include "synod/base/detail/restore_macros.inc"

@@ -2,8 +2,6 @@
 // Finds one page of a watch's events in the history.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
@@ -11,7 +9,7 @@
 #include <utility>
 #include <vector>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/base/detail/linkage.hpp"
 #include "synod/coordination/detail/store_versions.hpp"
 #include "synod/machine/page.hpp"
@@ -71,11 +69,9 @@ struct event_reader {
     return true;
   }
   SYNOD_LAZY bool end_at(store_position at) noexcept {
-    found.next = SYNOD_MUTANT(store_progress_skips_events, at, found.next);
+    found.next = at;
     return false;
   }
 };
 
 }  // namespace synod::inline SYNOD_ABI::detail::mvcc
-
-#include "synod/base/detail/restore_macros.inc"

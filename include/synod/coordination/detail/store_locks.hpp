@@ -3,8 +3,6 @@
 // `name/`, and the one with the lowest create revision holds the lock. That revision is the token.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <cstdint>
 #include <functional>
 #include <memory>
@@ -12,7 +10,7 @@
 #include <string>
 #include <utility>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/coordination/detail/lock_backend.hpp"
 #include "synod/coordination/detail/store_claim.hpp"
 
@@ -69,10 +67,8 @@ class store_locks final : public election_backend {
     queue.limit = queue.limit == 0 ? count : queue.limit * 16;
     steps.send(queue, [=](store_result found) {
       std::erase_if(found.items, [&](key_value const& each) {
-        return SYNOD_MUTANT(
-            nested_names_share_a_lock,
-            each.lease.value == 0 || each.key.find('/', queue.keys.key.size()) != std::string::npos,
-            false);
+        return each.lease.value == 0 ||
+               each.key.find('/', queue.keys.key.size()) != std::string::npos;
       });
       found.more&& std::ssize(found.items) < count ? read_queue(steps, queue, count, next)
                                                    : next(found);
@@ -114,7 +110,7 @@ class store_locks final : public election_backend {
     void advance(store_result const& found) const {
       // If the key went with its lease, the new put fails as `lease_expired`.
       bool const is_deleted = found.items.empty() || found.items.front().key != claim->key();
-      if (SYNOD_MUTANT(deleted_waiter_gets_lock, is_deleted, false)) return enqueue();
+      if (is_deleted) return enqueue();
       bool const is_first = found.items.size() <= 1;
       if (is_first && claim->recovery_left() == duration{}) return claim->grant();
       if (!waits) return claim->withdraw(call_status::busy);
@@ -180,5 +176,3 @@ class store_locks final : public election_backend {
 };
 
 }  // namespace synod::inline SYNOD_ABI::coordination::detail
-
-#include "synod/base/detail/restore_macros.inc"

@@ -2,8 +2,6 @@
 // The definitions of coordination/store_machine.hpp.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include "synod/coordination/detail/store_events.hpp"
 #include "synod/coordination/detail/store_txn.hpp"
 #include "synod/coordination/store_machine.hpp"
@@ -125,9 +123,7 @@ SYNOD_LAZY_INLINE fallible<store_result> store_machine::query(
       (!call.request.keys.contains(call.after) || data.find(call.after, call.rest) == nullptr))
     return call_status::invalid_argument;
   page_budget budget{max_result_bytes};
-  return synod::detail::mvcc::range_reader{
-      data, call.request, SYNOD_MUTANT(store_pages_read_latest, call.rest, data.next), budget}
-      .read(call.after);
+  return synod::detail::mvcc::range_reader{data, call.request, call.rest, budget}.read(call.after);
 }
 
 SYNOD_LAZY_INLINE store_status store_machine::query(store_calls::status const&) const {
@@ -160,17 +156,14 @@ SYNOD_LAZY_INLINE blocking<fallible<store_calls::watch_page>> store_machine::que
     return call_status::invalid_argument;
   store_position const from = request.from.revision == 0 ? data.next : request.from;
   std::int64_t const oldest = is_new ? compacted.revision : compacted.retained;
-  if (SYNOD_MUTANT(store_watch_skips_compacted, from.revision < oldest, false) ||
-      from.revision <= imported_revision)
+  if (from.revision < oldest || from.revision <= imported_revision)
     return store_calls::watch_page{{}, from, data.revision(), oldest_watchable()};
   synod::detail::mvcc::event_reader reader{data, request, oldest, page_budget{max_result_bytes}};
   // A watch that was held has found nothing before the revision that woke it.
   auto const [source, woken_at] = synod::detail::current_wake_mark;
-  bool const resumes = SYNOD_MUTANT(woken_watch_rescans, source == &data, false);
+  bool const resumes = source == &data;
   reader.read(resumes ? std::max(from, store_position{woken_at}) : from);
-  bool const must_advance =
-      reader.examined > max_rescanned ||
-      SYNOD_MUTANT(store_idle_watch_falls_behind, from.revision < compacted.revision, false);
+  bool const must_advance = reader.examined > max_rescanned || from.revision < compacted.revision;
   if (request.mode != store_calls::watch_mode::wait || must_advance || !reader.found.events.empty())
     return std::move(reader.found);
   return wait_for_change(request.keys);
@@ -217,7 +210,7 @@ SYNOD_LAZY_INLINE void store_machine::expire(context const& in) { compacted.step
 
 SYNOD_LAZY_INLINE void store_machine::close_revision(context const& in) {
   std::uint64_t const changes = data.next.index;
-  if (SYNOD_MUTANT(store_no_op_takes_revision, changes == 0, false)) return;
+  if (changes == 0) return;
   auto change = data.log.end();
   synod::detail::current_wake_mark = {&data, data.next.revision};
   for (std::uint64_t i = 0; i < changes; ++i) in.wake(key_space, (--change)->second.key.view());
@@ -269,5 +262,3 @@ SYNOD_LAZY_INLINE void store_machine::era_began(context const& in, era const& be
 }
 
 }  // namespace synod::inline SYNOD_ABI::coordination
-
-#include "synod/base/detail/restore_macros.inc"

@@ -2,8 +2,6 @@
 // Fetches the further pages of the store's results, all at once or lazily.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <algorithm>
 #include <cstddef>
 #include <iterator>
@@ -13,7 +11,7 @@
 #include <variant>
 #include <vector>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/base/detail/linkage.hpp"
 #include "synod/coordination/detail/store_backend.hpp"
 
@@ -80,5 +78,3 @@ SYNOD_LAZY reply<page<key_value, api::next_page>> scan_page(backend_ptr const& b
 #if !defined(SYNOD_SEPARATE_COMPILATION)
 #include "synod/coordination/detail/store_paging.ipp"
 #endif
-
-#include "synod/base/detail/restore_macros.inc"

@@ -2,8 +2,6 @@
 // The definitions of coordination/detail/store_paging.hpp.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include "synod/coordination/detail/store_paging.hpp"
 #include "synod/coordination/detail/store_range.hpp"
 
@@ -120,5 +118,3 @@ SYNOD_LAZY_INLINE reply<page<key_value, api::next_page>> scan_page(backend_ptr c
 }
 
 }  // namespace synod::inline SYNOD_ABI::detail::mvcc
-
-#include "synod/base/detail/restore_macros.inc"

@@ -2,8 +2,6 @@
 // Reads one page of a range: filters, order and limit.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <algorithm>
 #include <compare>
 #include <cstdint>
@@ -12,7 +10,7 @@
 #include <utility>
 #include <vector>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/base/detail/linkage.hpp"
 #include "synod/coordination/detail/store_versions.hpp"
 #include "synod/machine/page.hpp"
@@ -108,12 +106,8 @@ SYNOD_LAZY inline store_result first_page(versions const& data, api::range const
   store_position const at = request.revision > 0 ? store_position{request.revision + 1} : data.next;
   store_result found = range_reader{data, request, at, budget}.read();
   bool const is_partial = found.more || found.rest || request.count_only || has_filters(request);
-  found.count = SYNOD_MUTANT(store_count_obeys_limit, is_partial, false)
-                    ? data.count(request.keys, at)
-                    : std::ssize(found.items);
+  found.count = is_partial ? data.count(request.keys, at) : std::ssize(found.items);
   return found;
 }
 
 }  // namespace synod::inline SYNOD_ABI::detail::mvcc
-
-#include "synod/base/detail/restore_macros.inc"

@@ -3,16 +3,14 @@
 // version and the encoded instance.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <cstdint>
 #include <map>
 #include <memory>
 #include <string>
 #include <utility>
 
-#include "synod/base/abi.hpp"
-#include "synod/base/random.hpp"
+#include "synod/base/detail/abi.hpp"
+#include "synod/base/detail/random.hpp"
 #include "synod/coordination/detail/follower_states.hpp"
 #include "synod/coordination/detail/registry_backend.hpp"
 #include "synod/coordination/detail/store_claim.hpp"
@@ -129,5 +127,3 @@ class store_registry final : public registry_backend {
 };
 
 }  // namespace synod::inline SYNOD_ABI::coordination::detail
-
-#include "synod/base/detail/restore_macros.inc"

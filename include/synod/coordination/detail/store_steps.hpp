@@ -2,8 +2,6 @@
 // The calls to a store that make up one operation of a lock, counter or registry.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <algorithm>
 #include <functional>
 #include <memory>
@@ -12,7 +10,7 @@
 #include <utility>
 #include <variant>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/base/detail/backoff.hpp"
 #include "synod/coordination/detail/service_names.hpp"
 #include "synod/coordination/detail/store_paging.hpp"
@@ -147,5 +145,3 @@ struct store_steps {
 };
 
 }  // namespace synod::inline SYNOD_ABI::coordination::detail
-
-#include "synod/base/detail/restore_macros.inc"

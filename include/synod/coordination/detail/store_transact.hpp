@@ -2,8 +2,6 @@
 // Optimistic transactions: read one revision, then commit if nothing that was read has changed.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <algorithm>
 #include <atomic>
 #include <concepts>
@@ -19,7 +17,7 @@
 #include <utility>
 #include <vector>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/base/detail/backoff.hpp"
 #include "synod/base/detail/linkage.hpp"
 #include "synod/coordination/detail/store_paging.hpp"
@@ -144,5 +142,3 @@ auto run_transaction(Backend const& backend, coordination::transact_options limi
 #if !defined(SYNOD_SEPARATE_COMPILATION)
 #include "synod/coordination/detail/store_transact.ipp"
 #endif
-
-#include "synod/base/detail/restore_macros.inc"

@@ -2,8 +2,6 @@
 // The definitions of coordination/detail/store_transact.hpp.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include "synod/coordination/detail/store_transact.hpp"
 
 namespace synod::inline SYNOD_ABI::detail::mvcc {
@@ -29,10 +27,8 @@ SYNOD_LAZY_INLINE void read_set::guard(key_range const& keys, store_result const
   } else {
     // No key is newer than the snapshot, and none is missing.
     key_range const covered{keys.key, found.more ? found.items.back().key + '\0' : keys.end};
-    if (SYNOD_MUTANT(transact_misses_puts, true, false))
-      guards.push_back(
-          {covered, api::compare_target::mod_revision, api::relation::less, revision + 1});
-    if (SYNOD_MUTANT(transact_misses_deletes, false, true)) return;
+    guards.push_back(
+        {covered, api::compare_target::mod_revision, api::relation::less, revision + 1});
     if (by_count) {
       guards.push_back(
           {covered, api::compare_target::count, api::relation::equal, std::ssize(found.items)});
@@ -106,31 +102,31 @@ SYNOD_LAZY_INLINE void transaction_runner::fetch(key_range const& keys, std::int
 SYNOD_LAZY_INLINE void transaction_runner::read_from_backend(key_range const& keys,
                                                              std::int64_t limit,
                                                              resume const& then) {
-  collect(
-      backend_, api::range{keys, limit, SYNOD_MUTANT(transact_reads_latest, reads_.revision, 0)},
-      deadline_.remaining(), [this, keys, limit, then](reply<store_result> response) {
-        if (response.status() == call_status::compacted) return retry(call_status::compacted, then);
-        // Nothing was committed, so the status must not be one that counts as done.
-        if (!response)
-          return finish(response.done() ? call_status::result_too_large : response.status(), then);
-        reads_.add(keys, limit, *std::move(response), backend_->compares_counts());
-        then();
-      });
+  collect(backend_, api::range{keys, limit, reads_.revision}, deadline_.remaining(),
+          [this, keys, limit, then](reply<store_result> response) {
+            if (response.status() == call_status::compacted)
+              return retry(call_status::compacted, then);
+            // Nothing was committed, so the status must not be one that counts as done.
+            if (!response)
+              return finish(response.done() ? call_status::result_too_large : response.status(),
+                            then);
+            reads_.add(keys, limit, *std::move(response), backend_->compares_counts());
+            then();
+          });
 }
 
 SYNOD_LAZY_INLINE void transaction_runner::commit_to_backend(std::vector<api::operation>& writes,
                                                              resume const& then) {
   // Without writes, the transaction takes effect at its first read.
   if (writes.empty()) return finish(call_status::done, then);
-  backend_->commit(
-      api::txn{std::move(reads_.guards), std::move(writes)}, deadline_.remaining(),
-      [this, then](reply<store_result> const& response) {
-        if (response ? !response->succeeded
-                     : SYNOD_MUTANT(transact_retries_unknown, false, response.unknown()))
-          return retry(call_status::conflict, then);
-        // An unreadable response does not show whether the compares held.
-        finish(!response && response.done() ? call_status::unknown : response.status(), then);
-      });
+  backend_->commit(api::txn{std::move(reads_.guards), std::move(writes)}, deadline_.remaining(),
+                   [this, then](reply<store_result> const& response) {
+                     if (response && !response->succeeded)
+                       return retry(call_status::conflict, then);
+                     // An unreadable response does not show whether the compares held.
+                     finish(!response && response.done() ? call_status::unknown : response.status(),
+                            then);
+                   });
 }
 
 SYNOD_LAZY_INLINE void transaction_runner::retry(call_status reason, resume const& then) {
@@ -153,5 +149,3 @@ SYNOD_LAZY_INLINE void transaction_runner::resume_at(instant due, resume const& 
 }
 
 }  // namespace synod::inline SYNOD_ABI::detail::mvcc
-
-#include "synod/base/detail/restore_macros.inc"

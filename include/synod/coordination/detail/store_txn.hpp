@@ -2,8 +2,6 @@
 // Validates the store's operations, and then executes them without any way to fail.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <algorithm>
 #include <compare>
 #include <cstddef>
@@ -15,7 +13,7 @@
 #include <variant>
 #include <vector>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/base/detail/linkage.hpp"
 #include "synod/base/reply.hpp"
 #include "synod/coordination/detail/store_range.hpp"
@@ -153,7 +151,7 @@ class txn_plan {
         std::visit([this](auto const& one) { this->check_form(one); }, each);
     }
     limits_ = outer;
-    if (SYNOD_MUTANT(store_allows_duplicates, is_valid(), false))
+    if (is_valid())
       has_duplicates_ |= writes_overlap(request.then) || writes_overlap(request.otherwise);
   }
 
@@ -162,7 +160,7 @@ class txn_plan {
     require(request.revision <= data_.revision(), call_status::future_revision);
     // As in etcd, a negative revision skips this check only outside a txn.
     require(request.revision == 0 || (request.revision < 0 && branches_.empty()) ||
-                SYNOD_MUTANT(store_reads_compacted, request.revision >= compacted_, true),
+                request.revision >= compacted_,
             call_status::compacted);
     if (branches_.empty() || request.keys.end.empty()) return;  // not in a txn, or a single key
     std::size_t const keys = count_in(data_.live, request.keys);
@@ -212,8 +210,7 @@ class txn_plan {
       return touch(keys / counted_per_step) &&
              satisfies(test.is, static_cast<std::int64_t>(keys) <=> test.number);
     if (keys == 0) {
-      return SYNOD_MUTANT(store_missing_value_is_empty, test.target != api::compare_target::value,
-                          true) &&
+      return test.target != api::compare_target::value &&
              satisfies(test.is, compare_with({}, test));
     }
     return touch(keys) && std::all_of(first, last, [&](auto const& each) {
@@ -273,5 +270,3 @@ struct txn_executor {
 };
 
 }  // namespace synod::inline SYNOD_ABI::detail::mvcc
-
-#include "synod/base/detail/restore_macros.inc"

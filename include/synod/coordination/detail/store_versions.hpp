@@ -2,8 +2,6 @@
 // The store's data: current keys, and an undo log from which earlier states are read.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <cstddef>
 #include <cstdint>
 #include <iterator>
@@ -11,9 +9,8 @@
 #include <string_view>
 #include <utility>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/base/detail/linkage.hpp"
-#include "synod/base/mutant.hpp"
 #include "synod/coordination/detail/shared_text.hpp"
 #include "synod/coordination/store_calls.hpp"
 #include "synod/machine/cow_map.hpp"
@@ -176,5 +173,3 @@ struct versions {
 #if !defined(SYNOD_SEPARATE_COMPILATION)
 #include "synod/coordination/detail/store_versions.ipp"
 #endif
-
-#include "synod/base/detail/restore_macros.inc"

@@ -2,8 +2,6 @@
 // The definitions of coordination/detail/store_versions.hpp.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include "synod/coordination/detail/store_versions.hpp"
 
 namespace synod::inline SYNOD_ABI::detail::mvcc {
@@ -27,8 +25,7 @@ SYNOD_LAZY_INLINE coordination::watch_event versions::event_at(store_position at
                                                                logged_change const& change,
                                                                bool with_previous) const {
   std::string_view const key = change.key.view();
-  record const* const written = find(
-      key, {at.revision, SYNOD_MUTANT(store_event_shows_last_write, at.index + 1, UINT32_MAX)});
+  record const* const written = find(key, {at.revision, at.index + 1});
   coordination::watch_event event{
       to_item(key, written != nullptr ? *written : record{.mod_revision = at.revision})};
   if (with_previous && change.growth <= 0) {
@@ -59,10 +56,8 @@ SYNOD_LAZY_INLINE void versions::put(api::put const& request) {
   record old = current;
   bool const is_new = old.version == 0;
   if (!request.ignore_value) current.value = shared_text{request.value};
-  if (!request.ignore_lease)
-    current.lease =
-        request.lease.value_or(SYNOD_MUTANT(store_put_keeps_lease, lease_id{}, old.lease));
-  if (SYNOD_MUTANT(store_put_recreates, is_new, true)) current.create_revision = next.revision;
+  if (!request.ignore_lease) current.lease = request.lease.value_or(lease_id{});
+  if (is_new) current.create_revision = next.revision;
   current.mod_revision = next.revision;
   ++current.version;
   move_lease(key, old.lease, current.lease);
@@ -120,5 +115,3 @@ SYNOD_LAZY_INLINE void versions::move_lease(shared_text const& key, lease_id fro
 }
 
 }  // namespace synod::inline SYNOD_ABI::detail::mvcc
-
-#include "synod/base/detail/restore_macros.inc"

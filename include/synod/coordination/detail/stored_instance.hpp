@@ -2,14 +2,12 @@
 // A registration as other systems store it: a format version and the encoded instance.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <cstdint>
 #include <optional>
 #include <span>
 #include <string>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/coordination/registry_machine.hpp"
 #include "synod/reflect/decode.hpp"
 #include "synod/reflect/encode.hpp"
@@ -38,5 +36,3 @@ inline std::optional<instance> parse_instance(std::string const& service,
 }
 
 }  // namespace synod::inline SYNOD_ABI::coordination::detail
-
-#include "synod/base/detail/restore_macros.inc"

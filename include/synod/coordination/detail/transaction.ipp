@@ -2,8 +2,6 @@
 // The definitions of coordination/transaction.hpp.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include "synod/coordination/transaction.hpp"
 
 namespace synod::inline SYNOD_ABI::coordination {
@@ -94,5 +92,3 @@ SYNOD_LAZY_INLINE void transaction::overlay(key_range const& keys,
 }
 
 }  // namespace synod::inline SYNOD_ABI::coordination
-
-#include "synod/base/detail/restore_macros.inc"

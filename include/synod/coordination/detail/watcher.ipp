@@ -2,8 +2,6 @@
 // The definitions of coordination/watcher.hpp.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include "synod/coordination/watcher.hpp"
 
 namespace synod::inline SYNOD_ABI::detail::mvcc {
@@ -67,8 +65,7 @@ SYNOD_LAZY_INLINE void watch_stream::advance() {
 }
 
 SYNOD_LAZY_INLINE bool watch_stream::is_deliverable(coordination::watch_event const& event) const {
-  return SYNOD_MUTANT(watcher_splits_revisions, options_.fragment, true) ||
-         event.item.mod_revision <= revision_;
+  return options_.fragment || event.item.mod_revision <= revision_;
 }
 
 SYNOD_LAZY_INLINE bool watch_stream::has_events() const {
@@ -147,5 +144,3 @@ SYNOD_INLINE watcher::watcher(std::shared_ptr<synod::detail::mvcc::watch_stream>
 SYNOD_INLINE void watcher::request_progress() const { stream_->request_progress(); }
 
 }  // namespace synod::inline SYNOD_ABI::coordination
-
-#include "synod/base/detail/restore_macros.inc"

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: BSL-1.0
 // xxHash, inlined into a namespace of its own. Its macros are restored afterwards, so a program may
-// include <xxhash.h> in any mode, before or after this file (docs/decisions/0038).
+// include <xxhash.h> in any mode, before or after this file (docs/internals.md).
 #pragma once
 
 #if defined(__GNUC__) && __INCLUDE_LEVEL__ != 0
@@ -33,7 +33,7 @@
 #include <lsxintrin.h>
 #endif
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 
 #include "synod/hash/detail/push_macros.inc"
 
@@ -76,8 +76,8 @@ struct XXH_INLINE_XXH3_state_s;
 #include <xxhash.h>
 #endif
 
-#if XXH_VERSION_NUMBER < 800
-#error "synod needs xxHash 0.8.0 or later: XXH3 is final since then"
+#if XXH_VERSION_NUMBER < 801
+#error "synod needs xxHash 0.8.1 or later, which can be included twice"
 #endif
 
 inline uint64_t xxh64(void const* bytes, size_t size, uint64_t seed) noexcept {

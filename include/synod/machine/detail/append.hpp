@@ -2,8 +2,6 @@
 // How a machine saves: values one behind the other.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <vector>
 
 #include "synod/reflect/encode.hpp"
@@ -19,5 +17,3 @@ void append(std::vector<std::byte>& out, T const&... values) {
 }
 
 }  // namespace synod::inline SYNOD_ABI::machine::detail
-
-#include "synod/base/detail/restore_macros.inc"

@@ -2,8 +2,6 @@
 // Checks the members of a byte-level state machine (base/detail/hook_probe.hpp).
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <concepts>
 #include <cstddef>
 #include <cstdint>
@@ -11,11 +9,11 @@
 #include <span>
 #include <vector>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/base/detail/hook_probe.hpp"
-#include "synod/machine/era.hpp"
-#include "synod/machine/limit_visitor.hpp"
-#include "synod/machine/state_machine.hpp"
+#include "synod/machine/detail/era.hpp"
+#include "synod/machine/detail/limit_visitor.hpp"
+#include "synod/machine/detail/state_machine.hpp"
 
 namespace synod::inline SYNOD_ABI::detail {
 
@@ -131,5 +129,3 @@ template <class M>
 using byte_machine_finding = finding_of<wrong_byte_machine_hook<M>(), M>;
 
 }  // namespace synod::inline SYNOD_ABI::detail
-
-#include "synod/base/detail/restore_macros.inc"

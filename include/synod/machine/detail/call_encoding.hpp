@@ -2,17 +2,18 @@
 // The members of a typed call or response as bytes (docs/stored-formats.md#typed-calls).
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <cstddef>
 #include <cstdint>
 #include <optional>
 #include <span>
+#include <vector>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/base/result.hpp"
+#include "synod/machine/detail/call_head.hpp"
+#include "synod/machine/detail/described_calls.hpp"
+#include "synod/reflect/detail/open_struct.hpp"
 #include "synod/reflect/detail/value_scanner.hpp"
-#include "synod/reflect/open_struct.hpp"
 
 namespace synod::inline SYNOD_ABI::detail {
 
@@ -22,49 +23,12 @@ constexpr std::size_t number_of_call(std::span<std::byte const> call) noexcept {
   return static_cast<std::size_t>(call[0]) | static_cast<std::size_t>(call[1]) << 8;
 }
 
-enum class call_form : std::uint8_t {
-  trimmed,           ///< as `put_open` writes it: the reader supplies the last default values
-  completed = 0xfe,  ///< whole, but the caller sent it trimmed, and reads only such a response
-  whole = 0xff,
-};
-
-/// Precedes the members of a struct. Any other call is followed by `form`, unless that is
-/// `trimmed`.
-struct call_head {
-  static constexpr std::size_t whole_size = 3;
-
-  call_form form = call_form::trimmed;
-  std::uint8_t used = 0;   ///< a reader must know so many members; the rest has default values
-  std::uint8_t count = 0;  ///< of the members that follow
-
-  constexpr std::size_t size() const noexcept {
-    return form == call_form::trimmed ? 1 : whole_size;
-  }
-  constexpr void put(byte_writer& to) const noexcept {
-    if (form != call_form::trimmed) to.put(static_cast<std::uint8_t>(form)), to.put(used);
-    to.put(count);
-  }
-  constexpr bool get(std::span<std::byte const> bytes) noexcept {
-    if (bytes.empty()) return false;
-    count = used = static_cast<std::uint8_t>(bytes[0]);
-    if (used < static_cast<std::uint8_t>(call_form::completed)) return true;
-    if (bytes.size() < whole_size) return false;
-    *this = {static_cast<call_form>(bytes[0]), static_cast<std::uint8_t>(bytes[1]),
-             static_cast<std::uint8_t>(bytes[2])};
-    return used <= count;
-  }
-  /// `rest` follows a call that is no struct.
-  constexpr bool get_suffix(std::span<std::byte const> rest) noexcept {
-    if (rest.size() == 1 && rest[0] == static_cast<std::byte>(call_form::whole))
-      form = call_form::whole;
-    return rest.empty() || form == call_form::whole;
-  }
-};
-
 /// Reads at most `known` members into a new value. Errors: as of `get_open`.
 template <class T>
 constexpr error get_any_form(std::span<std::byte const> bytes, T& value, call_head& head,
                              [[maybe_unused]] std::size_t known = all_members) {
+  if (is_open<T> && !bytes.empty() && bytes[0] == static_cast<std::byte>(call_form::described))
+    bytes = detail::in_own_layout(bytes, *root_of<T>, true);
   if (is_open<T> && !head.get(bytes))
     return {errc::bad_input, "decode: invalid number of members", 0};
   byte_reader from{bytes, is_open<T> ? head.size() : 0};
@@ -85,6 +49,14 @@ constexpr result<T> decode_any_form(std::span<std::byte const> bytes) {
   if (error const wrong = detail::get_any_form(bytes, value, head); wrong.code != errc::ok)
     return wrong;
   return value;
+}
+
+/// `response` has a value.
+template <class T>
+result<T> decode_response(std::span<std::byte const> response) {
+  auto value = response.subspan(1);
+  if (response[0] == described_response) value = detail::in_own_layout(value, *root_of<T>, false);
+  return detail::decode_any_form<T>(value);
 }
 
 /// Without the call's number.
@@ -113,28 +85,40 @@ constexpr void put_whole(byte_writer& to, Call const& call) noexcept {
 /// Where and how a call is responded to.
 struct response_sink {
   std::span<std::byte> out;
-  call_form form = call_form::trimmed;  ///< of the call
-  std::size_t agreed = all_members;     ///< the response's members that all nodes know
+  call_form form = call_form::trimmed;      ///< of the call
+  std::size_t agreed = all_members;         ///< the response's members that all nodes know
+  std::vector<std::byte>* spill = nullptr;  ///< if set, it gets a value in place of `out`
 
   /// Returns the size, and writes nothing if that is too large.
   template <class T>
   std::size_t write(T const& value) const noexcept {
-    byte_writer to{out.data()};
     if constexpr (is_open<T>) {
       T const initial{};
       call_head const head = head_for(detail::used_members(value, initial), member_count<T>);
       size_counter size{1 + head.size()};
       detail::put_members(size, value, initial, head.count);
-      if (size.sum > out.size()) return size.sum;
+      std::byte* const room = room_for(size.sum);
+      if (room == nullptr) return size.sum;
+      byte_writer to{room};
       to.put(true);
       head.put(to);
       detail::put_members(to, value, initial, head.count);
       return size.sum;
     } else {
       std::size_t const size = 1 + encoded_size(value);
-      if (size <= out.size()) to.put(true), to.put(value);
+      if (std::byte* const room = room_for(size)) {
+        byte_writer to{room};
+        to.put(true);
+        to.put(value);
+      }
       return size;
     }
+  }
+  std::byte* room_for(std::size_t size) const noexcept {
+    if (spill == nullptr) [[likely]]
+      return size <= out.size() ? out.data() : nullptr;
+    spill->resize(size);
+    return spill->data();
   }
   call_head head_for(std::uint8_t used, std::size_t own) const noexcept {
     auto const count = static_cast<std::uint8_t>(own < agreed ? own : agreed);
@@ -161,6 +145,11 @@ inline std::optional<scanned_call> scan_call(std::span<std::byte const> bytes, t
   }
   if (!head.get(bytes)) return std::nullopt;
   bytes = bytes.subspan(head.size());
+  type_words readable;
+  if (head.form == call_form::described) {
+    if (!narrow_to_agreed(type_view{take_description(bytes)}, type, readable)) return std::nullopt;
+    type = type_view{readable};
+  }
   value_scanner members{bytes};
   std::uint8_t count = 0;
   for (type = type.child(); count < head.used || (type && count < head.count && count < wanted);
@@ -173,5 +162,3 @@ inline std::optional<scanned_call> scan_call(std::span<std::byte const> bytes, t
 }
 
 }  // namespace synod::inline SYNOD_ABI::detail
-
-#include "synod/base/detail/restore_macros.inc"

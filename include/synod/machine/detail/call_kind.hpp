@@ -2,12 +2,10 @@
 // Sorts commands into kinds, whose costs a replica measures separately.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <cstddef>
 #include <span>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 
 namespace synod::inline SYNOD_ABI::detail {
 
@@ -36,5 +34,3 @@ std::size_t call_kind([[maybe_unused]] auto const& machine,
 }
 
 }  // namespace synod::inline SYNOD_ABI::detail
-
-#include "synod/base/detail/restore_macros.inc"

@@ -2,12 +2,10 @@
 // Tells a node which command it has just applied, for its report of a slow one.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <string_view>
 
-#include "synod/base/abi.hpp"
 #include "synod/base/compiler.hpp"
+#include "synod/base/detail/abi.hpp"
 
 namespace synod::inline SYNOD_ABI::detail {
 
@@ -15,5 +13,3 @@ namespace synod::inline SYNOD_ABI::detail {
 SYNOD_SHARED inline thread_local std::string_view (*current_call_name)() noexcept = nullptr;
 
 }  // namespace synod::inline SYNOD_ABI::detail
-
-#include "synod/base/detail/restore_macros.inc"

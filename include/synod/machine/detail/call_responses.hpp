@@ -2,17 +2,15 @@
 // Turns the outcome of a typed call into its response, and reads the status of one.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <cstddef>
 #include <span>
 #include <type_traits>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/base/reply.hpp"
 #include "synod/machine/detail/call_encoding.hpp"
 #include "synod/machine/detail/execution.hpp"
-#include "synod/machine/state_machine.hpp"
+#include "synod/machine/detail/state_machine.hpp"
 
 namespace synod::inline SYNOD_ABI::detail {
 
@@ -69,5 +67,3 @@ std::size_t execute_call(Machine& machine, context const& in, Call const& call,
 }
 
 }  // namespace synod::inline SYNOD_ABI::detail
-
-#include "synod/base/detail/restore_macros.inc"

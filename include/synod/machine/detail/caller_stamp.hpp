@@ -3,19 +3,17 @@
 // entry in the log, so that every replica takes the same decisions (docs/stored-formats.md).
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <cstddef>
 #include <cstdint>
 #include <optional>
 #include <span>
 #include <vector>
 
-#include "synod/base/abi.hpp"
-#include "synod/machine/context.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/machine/detail/append.hpp"
 #include "synod/machine/detail/command_scope.hpp"
-#include "synod/machine/session_commands.hpp"
+#include "synod/machine/detail/context.hpp"
+#include "synod/machine/detail/session_commands.hpp"
 
 namespace synod::inline SYNOD_ABI::machine::detail {
 
@@ -73,5 +71,3 @@ void append_stamped(std::vector<std::byte>& payload, std::span<std::byte const> 
 }
 
 }  // namespace synod::inline SYNOD_ABI::machine::detail
-
-#include "synod/base/detail/restore_macros.inc"

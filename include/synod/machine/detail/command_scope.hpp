@@ -2,17 +2,15 @@
 // What a typed machine needs to know of the entry that `sessions` is applying, beside its context.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <cstddef>
 #include <cstdint>
 #include <cstdio>
 #include <span>
 #include <vector>
 
-#include "synod/base/abi.hpp"
 #include "synod/base/compiler.hpp"
-#include "synod/base/error.hpp"
+#include "synod/base/detail/abi.hpp"
+#include "synod/base/detail/error.hpp"
 
 namespace synod::inline SYNOD_ABI::detail {
 
@@ -60,9 +58,15 @@ struct command_scope {
   error failure{};  ///< see `halts_after_throw`; it also sets `needs_snapshot`
 };
 
+/// Whether a machine is adopting the logged initial state, which precedes the announcement of its
+/// types.
+SYNOD_SHARED inline thread_local bool reads_initial_state = false;
+inline constexpr error unreadable_initial_state{
+    errc::unknown,
+    "the cluster's initial state belongs to another state machine, or to "
+    "a newer version of it; run the program that the other nodes run"};
+
 /// Null unless `sessions` is applying a command.
 SYNOD_SHARED inline thread_local command_scope* current_command = nullptr;
 
 }  // namespace synod::inline SYNOD_ABI::detail
-
-#include "synod/base/detail/restore_macros.inc"

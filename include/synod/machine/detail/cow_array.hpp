@@ -7,9 +7,8 @@
 #include <new>
 #include <utility>
 
-#include "synod/base/abi.hpp"
 #include "synod/base/compiler.hpp"
-#include "synod/base/mutant.hpp"
+#include "synod/base/detail/abi.hpp"
 
 namespace synod::inline SYNOD_ABI::machine::detail {
 
@@ -69,8 +68,7 @@ class cow_array {
   }
   /// The elements, which are copied first where another array has them too.
   T* writable() {
-    if (first_ != nullptr && SYNOD_MUTANT(frozen_tables_change, !owners().is_one(), false))
-      unshare();
+    if (first_ != nullptr && !owners().is_one()) unshare();
     return first_;
   }
   /// Element i, which may be the one behind the last: then there are twice as many.

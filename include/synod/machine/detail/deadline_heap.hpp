@@ -2,16 +2,13 @@
 // Which record ends first: a 4-ary heap that knows where each record stands in it.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <cstdint>
 #include <utility>
 #include <vector>
 
 #include "synod/base/compiler.hpp"
-#include "synod/base/min_max.hpp"
-#include "synod/base/mutant.hpp"
-#include "synod/base/time.hpp"
+#include "synod/base/detail/min_max.hpp"
+#include "synod/base/detail/time.hpp"
 
 namespace synod::inline SYNOD_ABI::machine::detail {
 
@@ -79,7 +76,7 @@ class deadline_heap {
   template <class Owner>
   static bool before(entry const& a, entry const& b, Owner& owner) noexcept {
     if (a.at != b.at) return a.at < b.at;
-    return SYNOD_MUTANT(kv_ties_by_place, owner.before(a.record, b.record), false);
+    return owner.before(a.record, b.record);
   }
   template <class Owner>
   void put(std::size_t place, entry const& what, Owner& owner) noexcept {
@@ -144,5 +141,3 @@ class deadline_heap {
 };
 
 }  // namespace synod::inline SYNOD_ABI::machine::detail
-
-#include "synod/base/detail/restore_macros.inc"

@@ -8,8 +8,8 @@
 #include <optional>
 #include <span>
 
-#include "synod/base/abi.hpp"
 #include "synod/base/compiler.hpp"
+#include "synod/base/detail/abi.hpp"
 
 namespace synod::inline SYNOD_ABI::machine::detail {
 

@@ -2,8 +2,6 @@
 // Checks the hooks and the overrides of a `disk_machine` (base/detail/hook_probe.hpp).
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <concepts>
 #include <cstdint>
 #include <memory>
@@ -12,10 +10,10 @@
 #include <string_view>
 #include <type_traits>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/base/detail/hook_probe.hpp"
+#include "synod/machine/detail/disk_machine.hpp"
 #include "synod/machine/detail/machine_hooks.hpp"
-#include "synod/machine/disk_machine.hpp"
 
 namespace synod::inline SYNOD_ABI::detail {
 
@@ -109,5 +107,3 @@ struct hook_report<Wrong, Machine> {
 };
 
 }  // namespace synod::inline SYNOD_ABI::detail
-
-#include "synod/base/detail/restore_macros.inc"

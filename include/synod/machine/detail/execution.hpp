@@ -2,8 +2,6 @@
 // Runs commands, queries and expiry on a machine and its parts, and enforces their leases.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <concepts>
 #include <cstddef>
 #include <cstdint>
@@ -11,11 +9,10 @@
 #include <type_traits>
 #include <utility>
 
-#include "synod/base/abi.hpp"
-#include "synod/base/mutant.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/machine/detail/command_scope.hpp"
+#include "synod/machine/detail/era.hpp"
 #include "synod/machine/detail/typed_checks.hpp"
-#include "synod/machine/era.hpp"
 #include "synod/machine/fallible.hpp"
 #include "synod/machine/part.hpp"
 #include "synod/reflect/decode.hpp"
@@ -120,7 +117,7 @@ struct foreign_lease_test {
 
   bool operator()(lease_id id) const {
     std::uint64_t const owner = leases.owner_of(leases.table, id);
-    return owner != 0 && SYNOD_MUTANT(leases_have_no_owner, owner != caller.id, false);
+    return owner != 0 && owner != caller.id;
   }
   /// Whether that holds for any lease in the entry's stamp.
   bool finds_in_stamp() const {
@@ -153,8 +150,7 @@ decltype(auto) run_command(Machine& machine, context const& in, Call const& call
     lease_scope const scope{machine};
     if (detail::needs_administrator(machine, call)) return response{call_status::permission_denied};
     if constexpr (names_lease<Call>) {
-      if (SYNOD_MUTANT(ended_lease_is_accepted, !in.has_lease(call.lease), false))
-        return response{call_status::lease_expired};
+      if (!in.has_lease(call.lease)) return response{call_status::lease_expired};
     }
     response result;
     if constexpr (std::is_void_v<decltype(detail::applied(machine, in, call))>) {
@@ -220,8 +216,7 @@ void catch_up_with_era(Machine& machine, context const& in, std::uint32_t added_
   lease_scope const scope{machine};
   for_each_part(machine, [&](auto& one) {
     context const own{in.index, in.now, {}, one.version.value_or(0)};
-    if (SYNOD_MUTANT(late_parts_miss_the_era, (added_parts & 1) != 0, false))
-      detail::begin_era_in(one.state, own, current);
+    if ((added_parts & 1) != 0) detail::begin_era_in(one.state, own, current);
     if constexpr (requires { one.state.synod_catch_up(own, current); })
       one.state.synod_catch_up(own, current);
     added_parts >>= 1;
@@ -264,5 +259,3 @@ void run_expiry(Machine& machine, context const& in) {
 }
 
 }  // namespace synod::inline SYNOD_ABI::detail
-
-#include "synod/base/detail/restore_macros.inc"

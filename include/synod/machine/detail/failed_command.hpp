@@ -2,21 +2,22 @@
 // Reports a committed command that a node cannot execute, and finds the operator's rejection of it.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <cstddef>
 #include <cstdint>
 #include <cstdio>
+#include <exception>
+#include <new>
 #include <span>
+#include <string>
 #include <string_view>
 
-#include "synod/base/abi.hpp"
 #include "synod/base/compiler.hpp"
-#include "synod/base/contract.hpp"
-#include "synod/base/error.hpp"
-#include "synod/machine/context.hpp"
+#include "synod/base/detail/abi.hpp"
+#include "synod/base/detail/contract.hpp"
+#include "synod/base/detail/error.hpp"
 #include "synod/machine/detail/call_encoding.hpp"
 #include "synod/machine/detail/command_scope.hpp"
+#include "synod/machine/detail/context.hpp"
 #include "synod/machine/detail/schema_mismatch.hpp"
 #include "synod/reflect/fingerprint.hpp"
 
@@ -64,26 +65,68 @@ struct rejection_advice {
     if (!is_checked_command()) return;
     std::snprintf(text, sizeof text,
                   ". To skip this command if every member fails at it, run `synod-log reject "
-                  "DIRECTORY %s` for each node (docs/poison-commands.md)",
+                  "DIRECTORY %s` for each node (docs/data-safety.md)",
                   command_id_text{identify_command(in, call)}.text);
   }
 };
 
-/// A command has thrown. Ends the program, unless `halts_after_throw`.
+#if defined(__cpp_exceptions)
+/// In the handler of an exception from a command. Ends the program, unless `halts_after_throw`.
 SYNOD_COLD SYNOD_NOINLINE inline void thrown_at(context const& in, std::string_view name,
-                                                char const* what, std::span<std::byte const> call,
+                                                std::span<std::byte const> call,
                                                 char const* hook = "apply") noexcept {
   char text[896];
-  std::snprintf(text, sizeof text,
-                "machine: %s(%.*s) threw %.200s. This node aborts at this log entry, also "
-                "after a restart, until the program is fixed%s",
-                hook, static_cast<int>(name.size() < 250 ? name.size() : 250), name.data(), what,
-                rejection_advice{in, call}.text);
+  name = name.substr(0, 250);
+  auto const blame_command = [&](char const* what) {
+    std::snprintf(text, sizeof text,
+                  "machine: %s(%.*s) threw %.200s. This node aborts at this log entry, also "
+                  "after a restart, until the program is fixed%s",
+                  hook, static_cast<int>(name.size()), name.data(), what,
+                  rejection_advice{in, call}.text);
+  };
+  try {
+    throw;
+  } catch (std::bad_array_new_length const& thrown) {
+    blame_command(thrown.what());
+  } catch (std::bad_alloc const&) {
+    std::snprintf(
+        text, sizeof text,
+        "machine: out of memory in %s(%.*s) %s. Give this node more memory, and restart it", hook,
+        static_cast<int>(name.size()), name.data(),
+        is_checked_command() ? command_id_text{identify_command(in, call)}.text : "");
+  } catch (std::exception const& thrown) {
+    blame_command(thrown.what());
+  } catch (...) {
+    blame_command("something");
+  }
   if (!halts_after_throw || current_command == nullptr)
     violated(error{errc::broken_invariant, text, in.index.value}, {});
   if (current_command->failure.code == errc::ok)
     current_command->failure = {errc::broken_invariant, kept_text(text), in.index.value};
   current_command->needs_snapshot = true;
+}
+#endif
+
+/// Returns the error of `migrate`, if it throws.
+error try_migration(auto const& migrate) noexcept {
+  // A later program may lack the migration.
+  if (current_command != nullptr) current_command->needs_snapshot = true;
+#if defined(__cpp_exceptions)
+  std::string what = "something";
+  try {
+    return migrate(), error{};
+  } catch (std::bad_alloc const&) {
+    return {errc::broken_invariant,
+            "machine: out of memory in migrate. Give this node more memory, and restart it"};
+  } catch (std::exception const& thrown) {
+    what = thrown.what();
+  } catch (...) {  // NOLINT(bugprone-empty-catch): reported below
+  }
+  return {errc::broken_invariant,
+          kept_text("machine: migrate threw " + what.substr(0, 200) + "; fix it, and restart")};
+#else
+  return migrate(), error{};
+#endif
 }
 
 /// `call` has the agreed types, and a node has decoded it before it was logged.
@@ -100,5 +143,3 @@ SYNOD_COLD inline error undecodable_command(context const& in, std::span<std::by
 }
 
 }  // namespace synod::inline SYNOD_ABI::detail
-
-#include "synod/base/detail/restore_macros.inc"

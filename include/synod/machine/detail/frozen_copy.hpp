@@ -2,16 +2,14 @@
 // The frozen view of a typed machine.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <cstddef>
 #include <cstdint>
 #include <span>
 #include <type_traits>
 #include <utility>
 
-#include "synod/base/abi.hpp"
-#include "synod/reflect/chunk_writer.hpp"
+#include "synod/base/detail/abi.hpp"
+#include "synod/reflect/detail/chunk_writer.hpp"
 
 namespace synod::inline SYNOD_ABI::detail {
 
@@ -41,5 +39,3 @@ class frozen_copy {
 };
 
 }  // namespace synod::inline SYNOD_ABI::detail
-
-#include "synod/base/detail/restore_macros.inc"

@@ -3,21 +3,18 @@
 // era.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <cstddef>
 #include <cstdint>
 #include <span>
 #include <utility>
 #include <vector>
 
-#include "synod/base/abi.hpp"
-#include "synod/base/mutant.hpp"
-#include "synod/base/protocol_version.hpp"
+#include "synod/base/detail/abi.hpp"
+#include "synod/base/detail/protocol_version.hpp"
 #include "synod/machine/detail/caller_stamp.hpp"
+#include "synod/machine/detail/era.hpp"
+#include "synod/machine/detail/respond.hpp"
 #include "synod/machine/detail/session_history.hpp"
-#include "synod/machine/era.hpp"
-#include "synod/machine/respond.hpp"
 
 namespace synod::inline SYNOD_ABI::machine::detail {
 
@@ -118,7 +115,7 @@ class history_commands {
       return state.progress_.needs_snapshot;
     if (state.history_.era_floor != 0) return state.history_.era_index;
     bool const is_safe = state.history_.initial_hash != 0 || state.progress_.is_unused;
-    return {SYNOD_MUTANT(upgrade_keeps_first_entries, is_safe, true) ? 0U : 2U};
+    return {is_safe ? 0U : 2U};
   }
 
   /// The log alone does not lead to this state, so a new member needs a snapshot.
@@ -169,8 +166,7 @@ class history_commands {
     if (scope.needs_snapshot) [[unlikely]] {
       scope.needs_snapshot = false;
       if (scope.failure.code != errc::ok) state.progress_.halt = scope.failure;
-      if (SYNOD_MUTANT(rejections_stay_in_the_log, true, false))
-        state.progress_.require_snapshot({scope.index});
+      state.progress_.require_snapshot({scope.index});
     }
     synod::detail::has_history_rules = false;
     return size;
@@ -184,8 +180,7 @@ class history_commands {
     log_index id{index.value + state.history_.index_offset};
     if (!opens) reader{entry, 1}.get(id.value);
     if (session const* const own = state.open_.find(id);
-        own != nullptr && own->owner != 0 &&
-        SYNOD_MUTANT(sessions_have_no_owner, own->owner != caller.id, false))
+        own != nullptr && own->owner != 0 && own->owner != caller.id)
       return synod::detail::respond(Sessions::answered(session_status::no_session, id), out);
     state.progress_.commands.caller = caller;
     std::size_t const size = state.apply(index, entry, out);
@@ -275,27 +270,27 @@ class history_commands {
   }
   static error adopt(Sessions& state, [[maybe_unused]] log_index index, bytes whole) {
     using inner = decltype(state.inner_);
-    constexpr error unreadable{
-        errc::unknown,
-        "the cluster's initial state belongs to another state machine, or to "
-        "a newer version of it; run the program that the other nodes run"};
+    constexpr error unreadable = synod::detail::unreadable_initial_state;
     reader from{whole};
     saved_settings settings{0, state.limits_, {}};
     if (!settings.read(from)) return unreadable;
     state.progress_.is_unused = false;
     state.history_.initial_hash = settings.initial_hash;
-    if (SYNOD_MUTANT(initial_state_is_ignored, false, true)) return {};
     state.limits_ = settings.sessions;
     state.history_.first_max_sessions = settings.first_max_sessions;
     state.progress_.has_new_limits = !detail::load_limits(state.inner_, settings.limits);
     if constexpr (saveable<inner>) {
       if (!state.synod_features().is_saveable) return {};
       std::vector<std::byte> own;
+      synod::detail::reads_initial_state = true;
       detail::store_all_members(state.inner_, true);
+      synod::detail::reads_initial_state = false;
       state.inner_.save(own);
       if (are_equal(own, whole.subspan(from.at()))) return {};
+      synod::detail::reads_initial_state = true;
       auto made =
           detail::restored_with_limits(state.inner_, whole.subspan(from.at()), settings.limits);
+      synod::detail::reads_initial_state = false;
       if (!made) return unreadable;
       state.inner_ = std::move(*made);
       if constexpr (keeps_time<inner> || expires<inner>) {
@@ -354,19 +349,16 @@ class history_commands {
     if (begun.floor <= history.era_floor) return session_status::stale;
     state.progress_.is_unused = false;
     history.is_sealed = false;
+    state.calendar_.follows_era = state.calendar_.unix_ms != 0;
     history.era_floor = begun.floor;
     history.era_index = {index.value - history.index_offset};
-    if (SYNOD_MUTANT(era_repeats_indexes, true, false)) index = {begun.advance(index.value)};
+    index = {begun.advance(index.value)};
     history.index_offset = index.value - history.era_index.value;
     // The lost history may have executed their requests.
-    while (SYNOD_MUTANT(era_keeps_sessions, state.open_.size() != 0, false))
-      state.end(*state.open_.first_to_expire());
-    if (SYNOD_MUTANT(era_skips_hooks, true, false))
-      synod::detail::run_era_hook(state.inner_, context{index, state.now_, {}}, begun);
+    while (state.open_.size() != 0) state.end(*state.open_.first_to_expire());
+    synod::detail::run_era_hook(state.inner_, context{index, state.now_, {}}, begun);
     return session_status::ok;
   }
 };
 
 }  // namespace synod::inline SYNOD_ABI::machine::detail
-
-#include "synod/base/detail/restore_macros.inc"

@@ -2,8 +2,6 @@
 // The `machine_version` that a program derives from the types of a machine.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <array>
 #include <cstddef>
 #include <cstdint>
@@ -11,12 +9,12 @@
 #include <utility>
 #include <vector>
 
-#include "synod/base/abi.hpp"
-#include "synod/machine/agreed_version.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/machine/calls.hpp"
+#include "synod/machine/detail/agreed_version.hpp"
 #include "synod/machine/detail/program_types.hpp"
 #include "synod/machine/part.hpp"
-#include "synod/reflect/open_struct.hpp"
+#include "synod/reflect/detail/open_struct.hpp"
 
 namespace synod::inline SYNOD_ABI::detail {
 
@@ -53,10 +51,9 @@ inline void add_schemas(std::vector<machine_version>& known, program_types types
     type_words& words = known[list].state.members;
     std::size_t const members = words.size();
     append_schema(words, types[list]);
+    name_table::append(words, types[list]);
     state_layout::end(words, members);
   }
 }
 
 }  // namespace synod::inline SYNOD_ABI::detail
-
-#include "synod/base/detail/restore_macros.inc"

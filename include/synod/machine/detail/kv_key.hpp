@@ -8,8 +8,8 @@
 #include <span>
 
 #include "synod/base/compiler.hpp"
-#include "synod/base/random.hpp"
-#include "synod/hash/xxh3.hpp"
+#include "synod/base/detail/random.hpp"
+#include "synod/hash/detail/xxh3.hpp"
 
 namespace synod::inline SYNOD_ABI::machine::detail {
 

@@ -10,10 +10,9 @@
 #include <span>
 #include <utility>
 
-#include "synod/base/abi.hpp"
 #include "synod/base/compiler.hpp"
-#include "synod/base/mutant.hpp"
-#include "synod/base/time.hpp"
+#include "synod/base/detail/abi.hpp"
+#include "synod/base/detail/time.hpp"
 #include "synod/machine/detail/cow_array.hpp"
 
 namespace synod::inline SYNOD_ABI::machine::detail {
@@ -89,7 +88,7 @@ class kv_record {
     std::size_t const needed = head_->key_size + value.size();
     std::uint32_t const room = capacity();
     bool const fits = needed <= room && (room <= 64 || needed >= room / 4);
-    bool const moves = !fits || SYNOD_MUTANT(frozen_values_change, !head_->owners.is_one(), false);
+    bool const moves = !fits || !head_->owners.is_one();
     moves ? move_to_new_block(value) : put_value(value, room);
     return moves;
   }
@@ -105,7 +104,7 @@ class kv_record {
   }
   /// Takes another block if its own is shared.
   void set_deadline(instant at) {
-    bool const moves = SYNOD_MUTANT(frozen_deadlines_change, !head_->owners.is_one(), false);
+    bool const moves = !head_->owners.is_one();
     if (moves) move_to_new_block(value());
     head_->deadline = at;
   }

@@ -9,8 +9,8 @@
 #include <span>
 
 #include "synod/base/compiler.hpp"
-#include "synod/machine/kv_commands.hpp"
-#include "synod/machine/respond.hpp"
+#include "synod/machine/detail/kv_commands.hpp"
+#include "synod/machine/detail/respond.hpp"
 
 namespace synod::inline SYNOD_ABI::machine::detail {
 

@@ -7,9 +7,9 @@
 #include <span>
 #include <string_view>
 
+#include "synod/machine/detail/glob.hpp"
 #include "synod/machine/detail/kv_snapshot.hpp"
 #include "synod/machine/detail/kv_table.hpp"
-#include "synod/machine/glob.hpp"
 
 namespace synod::inline SYNOD_ABI::machine::detail {
 
@@ -33,7 +33,7 @@ inline std::uint64_t scan_position(std::span<std::byte const> key) noexcept {
 /// Whether a key has not expired and matches a glob pattern.
 inline bool is_listed(kv_head const& record, instant now,
                       std::span<std::byte const> pattern) noexcept {
-  if (record.deadline != never && record.deadline <= now) return false;
+  if (has_passed(record.deadline, now)) return false;
   return matches_glob({reinterpret_cast<char const*>(pattern.data()), pattern.size()},
                       {reinterpret_cast<char const*>(record.bytes()), record.key_size});
 }

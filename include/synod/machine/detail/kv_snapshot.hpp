@@ -2,17 +2,14 @@
 // The keys of a `kv` as bytes, and back.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <algorithm>
 #include <utility>
 #include <vector>
 
 #include "synod/base/compiler.hpp"
-#include "synod/base/mutant.hpp"
 #include "synod/machine/detail/append.hpp"
+#include "synod/machine/detail/kv_limits.hpp"
 #include "synod/machine/detail/kv_table.hpp"
-#include "synod/machine/kv_limits.hpp"
 #include "synod/reflect/decode.hpp"
 
 namespace synod::inline SYNOD_ABI::machine::detail {
@@ -153,7 +150,7 @@ class kv_snapshot_reader {
     kv_table table{seed};
     kv_table::loader into{table, count};
     for (std::uint32_t i = 0; i < count; ++i) {
-      error const wrong = read_record(now, table.bytes(), into);
+      error const wrong = read_record(table.bytes(), into);
       if (wrong.code != errc::ok) return wrong;
     }
     into.finish();
@@ -162,7 +159,7 @@ class kv_snapshot_reader {
   }
 
  private:
-  error read_record([[maybe_unused]] instant now, std::uint64_t held, kv_table::loader& into) {
+  error read_record(std::uint64_t held, kv_table::loader& into) {
     std::size_t const place = in_.at();
     std::span<std::byte const> key;
     std::span<std::byte const> value;
@@ -179,16 +176,13 @@ class kv_snapshot_reader {
       return {errc::bad_input, "kv: keys out of order, or twice", place};
     }
     // One that has passed is right: many keys that end at once go in several steps.
-    if (deadline && (*deadline == never.ns ||
-                     SYNOD_MUTANT(kv_refuses_ended_keys, false, *deadline <= now.ns))) {
+    if (deadline && *deadline == never.ns) {
       return {errc::bad_input, "kv: invalid deadline", place};
     }
     last_ = here;
     in_.release_before(place);
     instant const at = deadline ? instant{*deadline} : never;
-    into.add(
-        key, value,
-        SYNOD_MUTANT(kv_restores_longer_lifetimes, at, deadline ? now + (at - instant{}) : at));
+    into.add(key, value, at);
     return {};
   }
 
@@ -199,5 +193,3 @@ class kv_snapshot_reader {
 };
 
 }  // namespace synod::inline SYNOD_ABI::machine::detail
-
-#include "synod/base/detail/restore_macros.inc"

@@ -9,10 +9,25 @@
 #include "synod/machine/detail/deadline_heap.hpp"
 #include "synod/machine/detail/kv_key.hpp"
 #include "synod/machine/detail/kv_record.hpp"
+#include "synod/machine/detail/logged_date.hpp"
 #include "synod/machine/detail/prefetch_queue.hpp"
 #include "synod/machine/detail/segmented_table.hpp"
 
 namespace synod::inline SYNOD_ABI::machine::detail {
+
+/// Replicated time never gets this far. A deadline from here on holds a Unix time in milliseconds,
+/// which counts once a date has been logged. Only synod-server sets one.
+inline constexpr std::uint64_t first_date = std::uint64_t{3} << 62;
+constexpr bool is_date(instant deadline) noexcept {
+  return deadline.ns >= first_date && deadline != never;
+}
+inline instant replicated_deadline(instant deadline) noexcept {
+  if (!is_date(deadline) || synod::detail::current_date.unix_ms == 0) return deadline;
+  return synod::detail::current_date.deadline_of(deadline.ns - first_date);
+}
+inline bool has_passed(instant deadline, instant now) noexcept {
+  return deadline != never && replicated_deadline(deadline) <= now;
+}
 
 using kv_records = segmented_table<kv_record>;
 
@@ -81,6 +96,7 @@ class kv_table {
     bytes_ = std::exchange(other.bytes_, 0);
     records_ = std::exchange(other.records_, {});
     deadlines_ = std::exchange(other.deadlines_, {});
+    dates_ = std::exchange(other.dates_, {});
     return *this;
   }
   ~kv_table() = default;
@@ -132,7 +148,7 @@ class kv_table {
     if (record.append(added)) move_deadline(record);
   }
   void remove(kv_head const& record) noexcept {
-    if (record.deadline != never) deadlines_.remove(record.place, by);
+    if (record.deadline != never) heap_of(record.deadline).remove(record.place, by);
     release({hash_(record.key()), &record});
   }
   /// Removes records by (deadline, key) for as long as the next `is_due(deadline)`, but no more
@@ -150,12 +166,14 @@ class kv_table {
       count = 0;
     };
     auto left = static_cast<std::size_t>(most);
-    while (left != 0 && !deadlines_.empty() && is_due(deadlines_.front().at)) {
-      left -= deadlines_.remove_first(left, by, [&](kv_head const* each) {
-        prefetch_block(each);
-        gone[count++].record = each;
-        if (count == batch) flush();
-      });
+    for (heap* const from : {&deadlines_, &dates_}) {
+      while (left != 0 && !from->empty() && is_due(from->front().at)) {
+        left -= from->remove_first(left, by, [&](kv_head const* each) {
+          prefetch_block(each);
+          gone[count++].record = each;
+          if (count == batch) flush();
+        });
+      }
     }
     flush();
     return most - static_cast<std::int64_t>(left);
@@ -165,14 +183,18 @@ class kv_table {
   void set_deadline(kv_record& record, instant after) {
     instant const before = record.head()->deadline;
     if (before == after) return;
-    if (after == never) deadlines_.remove(record.head()->place, by);
+    bool const stays = before != never && after != never && is_date(before) == is_date(after);
+    if (before != never && !stays) heap_of(before).remove(record.head()->place, by);
     record.set_deadline(after);
-    if (before == never) return deadlines_.add({after, record.head()}, by);
-    if (after != never)
-      deadlines_.replace(record.head()->place, before, {after, record.head()}, by);
+    if (stays)
+      return heap_of(after).replace(record.head()->place, before, {after, record.head()}, by);
+    if (after != never) heap_of(after).add({after, record.head()}, by);
   }
+  /// In replicated time.
   std::optional<instant> first_deadline() const noexcept {
-    if (deadlines_.empty()) return std::nullopt;
+    std::optional<instant> first;
+    if (!dates_.empty()) first = replicated_deadline(dates_.front().at);
+    if (deadlines_.empty() || (first && *first < deadlines_.front().at)) return first;
     return deadlines_.front().at;
   }
 
@@ -197,6 +219,9 @@ class kv_table {
     }
   };
   static constexpr order by{};
+  using heap = deadline_heap<kv_head*, paged_vector<deadline_entry<kv_head*>, 4096, false>>;
+
+  heap& heap_of(instant deadline) noexcept { return is_date(deadline) ? dates_ : deadlines_; }
   // The record is not in the heap.
   void release(hashed<kv_head const*> const& gone) noexcept {
     bytes_ -= gone.record->key().size() + gone.record->value().size();
@@ -205,13 +230,14 @@ class kv_table {
   // The block of a record is another one now.
   void move_deadline(kv_record const& of) noexcept {
     kv_head* const head = of.head();
-    if (head->deadline != never) deadlines_.rename(head->place, head);
+    if (head->deadline != never) heap_of(head->deadline).rename(head->place, head);
   }
 
   kv_hash hash_;
   std::uint64_t bytes_ = 0;
   kv_records records_;
-  deadline_heap<kv_head*, paged_vector<deadline_entry<kv_head*>, 4096, false>> deadlines_;
+  heap deadlines_;
+  heap dates_;
 };
 
 }  // namespace synod::inline SYNOD_ABI::machine::detail

@@ -2,8 +2,6 @@
 // The definitions of machine/lease_table.hpp.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include "synod/machine/lease_table.hpp"
 
 namespace synod::inline SYNOD_ABI {
@@ -50,7 +48,7 @@ SYNOD_LAZY_INLINE fallible<duration> lease_table::apply(context const& in,
     if (!scheduled->second) return call_status::lease_expired;
     by_deadline.erase(scheduled);
   }
-  start(request.id, old.ttl, SYNOD_MUTANT(renewals_accumulate, in.now, old.deadline));
+  start(request.id, old.ttl, in.now);
   return old.ttl;
 }
 
@@ -110,11 +108,8 @@ SYNOD_LAZY_INLINE void lease_table::era_began(context const& in, era const&) {
   by_deadline = {};
   for (auto const& [id, info] : std::exchange(live, {})) {
     start(id, info.ttl, in.now);
-    by_deadline[{(in.now + info.ttl).ns, id.value}] =
-        SYNOD_MUTANT(leases_outlive_their_era, false, true);
+    by_deadline[{(in.now + info.ttl).ns, id.value}] = false;
   }
 }
 
 }  // namespace synod::inline SYNOD_ABI
-
-#include "synod/base/detail/restore_macros.inc"

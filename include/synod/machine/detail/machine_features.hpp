@@ -2,15 +2,14 @@
 // The properties of a state machine that generic code branches on.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <concepts>
 #include <cstdint>
 #include <optional>
 
-#include "synod/base/abi.hpp"
-#include "synod/machine/limit_visitor.hpp"
-#include "synod/machine/state_machine.hpp"
+#include "synod/base/detail/abi.hpp"
+#include "synod/machine/detail/limit_visitor.hpp"
+#include "synod/machine/detail/logged_date.hpp"
+#include "synod/machine/detail/state_machine.hpp"
 
 namespace synod::inline SYNOD_ABI::machine {
 class kv;
@@ -39,6 +38,7 @@ struct machine_features {
   bool measures_itself = false;  ///< has `saves_within`
   bool reads_once = false;       ///< see `reads_snapshot_once`
   bool is_canonical = false;     ///< see `has_canonical_bytes`
+  date_use dates = date_use::none;
 };
 
 template <class Machine>
@@ -55,7 +55,8 @@ inline constexpr machine_features features_of_type{
     .has_limits = lists_limits<Machine>,
     .measures_itself = measures_its_snapshot<Machine>,
     .reads_once = reads_snapshot_once<Machine>,
-    .is_canonical = has_canonical_bytes<Machine> || agrees_on_versions<Machine>};
+    .is_canonical = has_canonical_bytes<Machine> || agrees_on_versions<Machine>,
+    .dates = date_use_of<Machine>()};
 
 /// For `sessions`, those of the machine inside. A constant unless that one is type-erased.
 template <class Machine>
@@ -80,5 +81,3 @@ std::optional<std::uint64_t> hash_cost([[maybe_unused]] Machine const& state) no
 }
 
 }  // namespace synod::inline SYNOD_ABI::detail
-
-#include "synod/base/detail/restore_macros.inc"

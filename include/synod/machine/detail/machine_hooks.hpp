@@ -2,24 +2,21 @@
 // Checks the hooks of a typed state machine, its parts and its calls (base/detail/hook_probe.hpp).
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <concepts>
 #include <optional>
 #include <type_traits>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/base/detail/hook_probe.hpp"
-#include "synod/base/time.hpp"
+#include "synod/base/detail/time.hpp"
 #include "synod/machine/calls.hpp"
+#include "synod/machine/detail/era.hpp"
 #include "synod/machine/detail/execution.hpp"
-#include "synod/machine/era.hpp"
-#include "synod/machine/limit_visitor.hpp"
+#include "synod/machine/detail/limit_visitor.hpp"
+#include "synod/machine/detail/migration.hpp"
 #include "synod/machine/part.hpp"
 
 namespace synod::inline SYNOD_ABI {
-
-struct migration_step;
 
 namespace detail {
 
@@ -133,9 +130,8 @@ consteval machine_hook::id wrong_machine_hook() {
     { state.lease_ended(in, id) } -> std::same_as<void>;
   };
   constexpr bool judges_a_call = (judges_when_full<State, Calls> || ...);
-  constexpr bool misses_its_disk =
-      !is_disk_machine<State> &&
-      requires(State& state, migration_step const& step) { state.migrate(step); };
+  constexpr bool misses_migration = !is_disk_machine<State> && !migrates_in_memory<State> &&
+                                    SYNOD_HAS_MEMBER(disk_hook, State, migrate, false);
   return first_wrong(SYNOD_MISTYPED(hook, State, version, has_version<State>),
                      SYNOD_MISTYPED_FLAG(hook, State, snapshot_by_copy),
                      SYNOD_MISTYPED(hook, State, next_deadline, has_deadline),
@@ -149,7 +145,10 @@ consteval machine_hook::id wrong_machine_hook() {
                      SYNOD_HAS_MEMBER(typed_call_hook, State, is_administrative, false)
                          ? hook::bad_is_administrative
                          : hook::none,
-                     misses_its_disk ? hook::bad_migrate_in_memory : hook::none);
+                     misses_migration ? hook::bad_migrate_in_memory : hook::none,
+                     migrates_in_memory<State> && !has_version<State>
+                         ? hook::bad_migrate_without_version
+                         : hook::none);
 }
 
 template <machine_hook::id Wrong, class Machine>
@@ -189,7 +188,9 @@ struct hook_report<Wrong, Machine> {
   static_assert(is_not(Wrong, hook::bad_is_administrative),
                 "machine: `static constexpr bool is_administrative` belongs in each call");
   static_assert(is_not(Wrong, hook::bad_migrate_in_memory),
-                "machine: only a synod::disk_machine migrates; in memory, use `context::version`");
+                "machine: in memory, write `void migrate(synod::migration_step const&)`");
+  static_assert(is_not(Wrong, hook::bad_migrate_without_version),
+                "machine: `migrate` needs `static constexpr std::uint32_t version`");
 };
 
 template <class List>
@@ -269,5 +270,3 @@ concept has_right_hooks = std::same_as<machine_finding<Machine>, no_finding>;
 
 }  // namespace detail
 }  // namespace synod::inline SYNOD_ABI
-
-#include "synod/base/detail/restore_macros.inc"

@@ -5,7 +5,7 @@
 #include <cstddef>
 #include <utility>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 
 namespace synod::inline SYNOD_ABI::machine::detail {
 

@@ -3,14 +3,12 @@
 // Bronson and Shi, "Open-sourcing F14 for faster, more memory-efficient hash tables", 2019).
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <cstddef>
 #include <cstdint>
 #include <utility>
 
-#include "synod/base/abi.hpp"
 #include "synod/base/compiler.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/machine/detail/cow_array.hpp"
 
 namespace synod::inline SYNOD_ABI::machine::detail {
@@ -168,5 +166,3 @@ class probed_table {
 };
 
 }  // namespace synod::inline SYNOD_ABI::machine::detail
-
-#include "synod/base/detail/restore_macros.inc"

@@ -2,8 +2,6 @@
 // The types of a machine and its calls in this program, as constant data.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <array>
 #include <concepts>
 #include <cstddef>
@@ -12,7 +10,7 @@
 #include <type_traits>
 #include <utility>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/base/detail/type_name.hpp"
 #include "synod/machine/calls.hpp"
 #include "synod/machine/fallible.hpp"
@@ -35,9 +33,9 @@ struct list_description {
 using program_types = std::span<list_description const>;
 
 template <class T>
-inline constexpr type_node const* response_node = &node_of<T>::value;
+inline constexpr type_node const* response_node = root_of<T>;
 template <>
-inline constexpr type_node const* response_node<void> = &node_of<retired>::value;  // no members
+inline constexpr type_node const* response_node<void> = root_of<retired>;  // no members
 
 /// Follows `call_prepare` in runtime/shard/machine/transaction_hooks.hpp.
 template <class Returned>
@@ -56,7 +54,7 @@ template <class Machine, class Owner, class Call>
 constexpr call_description describe_call() {
   call_description found;
   if constexpr (!std::same_as<Call, retired>) {
-    found = {{&node_of<Call>::value}, &qualified_type_name<Call>};
+    found = {{root_of<Call>}, &qualified_type_name<Call>};
     if constexpr (command_of<Call, Machine> || question_of<Call, Machine>)
       found.roles[1] = response_node<answer_of<Machine, Call>>;
     // The braces stand for a `transaction`.
@@ -85,7 +83,7 @@ inline constexpr call_description
 template <class Machine, bool HasState, class... Owners, class... Lists>
 program_types describe_lists(calls<Owners...>, calls<Lists...>) noexcept {
   static constexpr list_description all[] = {
-      {HasState ? &node_of<std::conditional_t<HasState, Owners, retired>>::value : nullptr,
+      {HasState ? root_of<std::conditional_t<HasState, Owners, retired>> : nullptr,
        {call_descriptions<Machine, Owners, Lists>, count_of<Lists>}}...};
   return all;
 }
@@ -112,5 +110,3 @@ inline void append_schema(type_words& out, list_description const& list) {
 }
 
 }  // namespace synod::inline SYNOD_ABI::detail
-
-#include "synod/base/detail/restore_macros.inc"

@@ -2,16 +2,16 @@
 // Names the call and the member in which a program differs from a cluster.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <string>
 #include <string_view>
+#include <vector>
 
-#include "synod/base/abi.hpp"
 #include "synod/base/compiler.hpp"
-#include "synod/machine/agreed_version.hpp"
+#include "synod/base/detail/abi.hpp"
+#include "synod/machine/detail/agreed_version.hpp"
 #include "synod/machine/detail/program_types.hpp"
 
 namespace synod::inline SYNOD_ABI::detail {
@@ -78,10 +78,53 @@ inline std::string state_text(std::size_t list) {
   return list == 0 ? "the state" : "the state of part " + std::to_string(list);
 }
 
+inline std::string moved_name_text(moved_name const& moved, program_types types, std::size_t list) {
+  std::size_t const first = moved.own.is_call() ? 0 : 1;
+  auto const place_text = [&](name_entry at) { return std::to_string(at.position() + first); };
+  std::vector<own_name> names;
+  if (list < types.size()) names = name_collector{types[list]}.names;
+  auto const find = [&](std::uint32_t key) {
+    return std::find_if(names.begin(), names.end(),
+                        [&](own_name const& each) { return each.entry.key == key; });
+  };
+  auto const own = find(moved.own.key);
+  if (own == names.end()) {
+    return std::string{moved.own.is_call() ? "a call" : "a member or enumerator"} +
+           " has moved from position " + place_text(moved.theirs) + " to " + place_text(moved.own);
+  }
+  std::string text = std::string{own->kind} + " `" + std::string{own->text} + "`";
+  if (!moved.own.is_call())
+    text += " in " + (own->item == 0 ? state_text(list)
+                                     : call_text(types, list, own->item - 1) + " or its response");
+  text += " has moved from position " + place_text(moved.theirs) + " to " + place_text(moved.own);
+  for (own_name const& each : names) {
+    if (each.list != own->list) continue;
+    if (each.entry.place == moved.theirs.place)
+      text += ", and `" + std::string{each.text} + "` has taken its place";
+  }
+  return text;
+}
+
+/// How to make the change that the cluster rejects.
+inline std::string remedy_for(type_view own, type_view other) {
+  if (find_moved_name(own, other)) {
+    return "restore the order, and append what is new, under a name that the cluster does not know";
+  }
+  if (find_undescribable_call(own, other)) return "append a call that is a struct";
+  if (match_types(own.child(), other.child()) == type_match::conflicts) {
+    return "members may only be appended: keep this one, append one of the new type, raise "
+           "`version`, and convert in `migrate`";
+  }
+  return "members may only be appended: add a new call instead";
+}
+
 /// `own` is the schema of `types[list]`, if there is that list. Empty if it covers `other`.
 inline std::string schema_mismatch(type_view own, type_view other, program_types types,
                                    std::size_t list) {
+  if (auto const moved = find_moved_name(own, other)) return moved_name_text(*moved, types, list);
   type_match const worst = match_types(own, other);
+  if (auto const call = find_undescribable_call(own, other); call && worst != type_match::conflicts)
+    return call_text(types, list, *call) + " is no struct, so the structs in it cannot grow";
   if (worst == type_match::covers) return {};
   if (match_outside(own, other) == worst)
     return call_text({}, list, own.children() - 1) + " is missing here";
@@ -102,8 +145,9 @@ inline std::string schema_mismatch(type_view own, type_view other, program_types
     if (!own || (node != nullptr && node->kind == type_kind::time)) node = nullptr;
     if (kind == type_kind::open || kind == type_kind::record || kind == type_kind::variant) {
       path += path.empty() ? "member " : ".";
-      path += node != nullptr && node->names != nullptr ? node->names[place]
-                                                        : std::to_string(place + 1);
+      auto const names = node != nullptr ? names_of(*node) : std::vector<std::string_view>{};
+      path += place < names.size() && !names[place].empty() ? std::string{names[place]}
+                                                            : std::to_string(place + 1);
     }
     if (node != nullptr) node = node->children[place];
   }
@@ -132,5 +176,3 @@ inline std::string version_mismatch(machine_version const& own, machine_version 
 }
 
 }  // namespace synod::inline SYNOD_ABI::detail
-
-#include "synod/base/detail/restore_macros.inc"

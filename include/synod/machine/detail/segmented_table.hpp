@@ -7,8 +7,8 @@
 #include <cstdint>
 #include <utility>
 
-#include "synod/base/abi.hpp"
 #include "synod/base/compiler.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/machine/detail/cow_array.hpp"
 #include "synod/machine/detail/probed_table.hpp"
 

@@ -1,9 +1,7 @@
 // SPDX-License-Identifier: BSL-1.0
 // The initial state, the limits and the era of a `sessions` machine, as the log records them.
-// docs/stored-formats.md describes the encodings, and docs/decisions/0028 the reasons.
+// docs/stored-formats.md describes the encodings, and docs/internals.md the reasons.
 #pragma once
-
-#include "synod/base/detail/suspend_macros.inc"
 
 #include <array>
 #include <cstddef>
@@ -11,15 +9,15 @@
 #include <span>
 #include <vector>
 
-#include "synod/base/abi.hpp"
-#include "synod/base/contract.hpp"
+#include "synod/base/detail/abi.hpp"
+#include "synod/base/detail/contract.hpp"
 #include "synod/base/result.hpp"
 #include "synod/machine/detail/append.hpp"
 #include "synod/machine/detail/command_scope.hpp"
+#include "synod/machine/detail/limit_visitor.hpp"
 #include "synod/machine/detail/machine_features.hpp"
-#include "synod/machine/limit_visitor.hpp"
-#include "synod/machine/session_table.hpp"
-#include "synod/machine/state_machine.hpp"
+#include "synod/machine/detail/session_table.hpp"
+#include "synod/machine/detail/state_machine.hpp"
 #include "synod/reflect/decode.hpp"
 #include "synod/reflect/fingerprint.hpp"
 
@@ -220,5 +218,3 @@ bool is_upgrading([[maybe_unused]] auto const& inner) {
 }
 
 }  // namespace synod::inline SYNOD_ABI::machine::detail
-
-#include "synod/base/detail/restore_macros.inc"

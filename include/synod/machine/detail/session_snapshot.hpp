@@ -2,17 +2,15 @@
 // The table of a `sessions` machine as bytes, and back.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <utility>
 #include <vector>
 
-#include "synod/base/mutant.hpp"
-#include "synod/base/protocol_version.hpp"
+#include "synod/base/detail/protocol_version.hpp"
 #include "synod/base/result.hpp"
 #include "synod/machine/detail/append.hpp"
+#include "synod/machine/detail/logged_date.hpp"
 #include "synod/machine/detail/session_history.hpp"
-#include "synod/machine/session_table.hpp"
+#include "synod/machine/detail/session_table.hpp"
 #include "synod/reflect/decode.hpp"
 
 namespace synod::inline SYNOD_ABI::machine::detail {
@@ -32,6 +30,7 @@ struct session_snapshot_head {
   static constexpr std::uint8_t with_protocol = 3;    // and nodes, perhaps none
   static constexpr std::uint8_t with_history = 4;     // and the protocol, perhaps 0
   static constexpr std::uint8_t with_read_lease = 5;  // its duration follows the history
+  static constexpr std::uint8_t with_date = 0x20;     // added to any: the date follows the head
   static constexpr std::uint8_t with_seal = 0x40;     // added to those with a protocol
   static constexpr std::uint8_t with_owners = 0x80;   // added to those: one precedes each session
   std::uint8_t format = plain;
@@ -65,9 +64,7 @@ void append_members(auto& out, session_snapshot_reply const& reply) {
 
 void save(session const& which, auto& out) {
   std::uint32_t replies = 0;
-  which.for_each_reply([&](stored_reply const&) {
-    replies += SYNOD_MUTANT(session_snapshot_lacks_replies, 1u, 0u);
-  });
+  which.for_each_reply([&](stored_reply const&) { replies += 1u; });
   append_members(out, session_snapshot_entry{which.id(), which.timeout(), which.deadline(),
                                              which.first_outstanding(), replies});
   which.for_each_reply([&](stored_reply const& reply) {
@@ -79,7 +76,7 @@ void save(session const& which, auto& out) {
 /// `history` is empty for the earlier formats.
 void save(instant now, std::span<std::byte const> nodes, std::uint32_t protocol,
           std::uint64_t cluster_id, std::span<std::byte const> history, session_table const& open,
-          auto& out, duration read_lease = {}, bool is_sealed = false) {
+          auto& out, duration read_lease = {}, bool is_sealed = false, std::uint64_t date = 0) {
   using head = session_snapshot_head;
   std::uint8_t const format = read_lease != duration{} ? head::with_read_lease
                               : !history.empty()       ? head::with_history
@@ -89,8 +86,10 @@ void save(instant now, std::span<std::byte const> nodes, std::uint32_t protocol,
   bool has_owners = false;
   open.for_each([&](session const& each) { has_owners = has_owners || each.owner != 0; });
   append_members(out, head{static_cast<std::uint8_t>(format | (has_owners ? head::with_owners : 0) |
-                                                     (is_sealed ? head::with_seal : 0)),
+                                                     (is_sealed ? head::with_seal : 0) |
+                                                     (date != 0 ? head::with_date : 0)),
                            now, static_cast<std::uint32_t>(open.size())});
+  if (date != 0) append(out, date);
   if (format != head::plain) append(out, nodes);
   if (format >= head::with_protocol) append(out, protocol);
   if (protocol >= cluster_id_version) append(out, cluster_id);
@@ -132,6 +131,7 @@ class session_snapshot_reader {
     std::uint64_t cluster_id = 0;
     session_history history{};
     saved_settings settings{};
+    synod::detail::calendar_state calendar{};
   };
 
   session_snapshot_reader(std::span<std::byte const> bytes, session_limits const& limits) noexcept
@@ -140,6 +140,8 @@ class session_snapshot_reader {
   result<table> read() {
     session_snapshot_head head;
     if (!get(head)) return error_;
+    bool const has_date = (head.format & 0x38) == session_snapshot_head::with_date;
+    if (has_date) head.format ^= session_snapshot_head::with_date;
     bool const is_sealed = (head.format & 0x78) == session_snapshot_head::with_seal;
     if (is_sealed) head.format ^= session_snapshot_head::with_seal;
     has_owners_ = (head.format & ~7) == session_snapshot_head::with_owners;
@@ -156,6 +158,10 @@ class session_snapshot_reader {
                    0};
     }
     table read{head.now, {}, 0, {}, 0};
+    std::uint64_t date = 0;
+    if (has_date && in_.get(date)) read.calendar = synod::detail::calendar_state::unpack(date);
+    if (has_date && read.calendar.unix_ms - 1 >= synod::detail::max_unix_ms)
+      return error{errc::bad_input, "sessions: invalid date", in_.at()};
     if (has_nodes) {
       std::span<std::byte const> nodes;
       if (!took(in_.get(nodes))) return error_;
@@ -298,5 +304,3 @@ struct temporary_sessions : Base {
 };
 
 }  // namespace synod::inline SYNOD_ABI::machine::detail
-
-#include "synod/base/detail/restore_macros.inc"

@@ -2,17 +2,15 @@
 // Compile-time checks of a typed machine and its calls.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <array>
 #include <concepts>
 #include <cstddef>
 #include <type_traits>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/machine/calls.hpp"
 #include "synod/machine/part.hpp"
-#include "synod/reflect/open_struct.hpp"
+#include "synod/reflect/detail/open_struct.hpp"
 
 namespace synod::inline SYNOD_ABI::detail {
 
@@ -88,5 +86,3 @@ consteval auto list_offsets(calls<Lists...>) {
 }
 
 }  // namespace synod::inline SYNOD_ABI::detail
-
-#include "synod/base/detail/restore_macros.inc"

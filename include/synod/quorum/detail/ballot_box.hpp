@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: BSL-1.0
 // The counting behind every allocating tally. Voters and candidates are numbers here.
+// Its names are public; its path is not.
 #pragma once
-
-#include "synod/base/detail/suspend_macros.inc"
 
 #include <algorithm>
 #include <cstddef>
@@ -10,7 +9,7 @@
 #include <span>
 #include <vector>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/quorum/detail/counting_rule.hpp"
 #include "synod/quorum/tally.hpp"
 
@@ -149,5 +148,3 @@ class ballot_box {
 
 }  // namespace detail
 }  // namespace synod::inline SYNOD_ABI
-
-#include "synod/base/detail/restore_macros.inc"

@@ -2,8 +2,6 @@
 // A threshold or any quorum system in one type, so that an electorate's type does not name it.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
@@ -11,7 +9,7 @@
 #include <span>
 #include <vector>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/base/named_error.hpp"
 #include "synod/quorum/system.hpp"
 #include "synod/quorum/voter_set.hpp"
@@ -118,5 +116,3 @@ struct counting_rule {
 };
 
 }  // namespace synod::inline SYNOD_ABI::detail
-
-#include "synod/base/detail/restore_macros.inc"

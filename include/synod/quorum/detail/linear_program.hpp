@@ -2,15 +2,13 @@
 // Linear programmes solved exactly, for the analysis of quorum systems: integers in, fractions out.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <boost/multiprecision/cpp_int.hpp>
 #include <cstddef>
 #include <cstdint>
 #include <utility>
 #include <vector>
 
-#include "synod/base/contract.hpp"
+#include "synod/base/detail/contract.hpp"
 #include "synod/base/result.hpp"
 #include "synod/quorum/rational.hpp"
 
@@ -239,5 +237,3 @@ class exact_simplex {
 };
 
 }  // namespace synod::inline SYNOD_ABI::detail
-
-#include "synod/base/detail/restore_macros.inc"

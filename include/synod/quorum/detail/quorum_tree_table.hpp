@@ -2,14 +2,12 @@
 // The truth table of a tree of thresholds, 64 sets at a time.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <bit>
 #include <cstddef>
 #include <cstdint>
 
 #include "synod/quorum/detail/quorum_tree.hpp"
-#include "synod/quorum/truth_table.hpp"
+#include "synod/quorum/detail/truth_table.hpp"
 
 namespace synod::inline SYNOD_ABI::detail {
 
@@ -78,5 +76,3 @@ constexpr truth_table table_of(Terms const& terms, slot_map const& map,
 }
 
 }  // namespace synod::inline SYNOD_ABI::detail
-
-#include "synod/base/detail/restore_macros.inc"

@@ -7,8 +7,8 @@
 #include <cstdint>
 #include <type_traits>
 
-#include "synod/base/abi.hpp"
-#include "synod/base/contract.hpp"
+#include "synod/base/detail/abi.hpp"
+#include "synod/base/detail/contract.hpp"
 #include "synod/quorum/system.hpp"
 
 namespace synod::inline SYNOD_ABI::detail {

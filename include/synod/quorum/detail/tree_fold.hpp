@@ -3,14 +3,12 @@
 // is named twice, the operands of a choice have nothing in common.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <vector>
 
-#include "synod/quorum/common_slots.hpp"
+#include "synod/quorum/detail/common_slots.hpp"
 #include "synod/quorum/detail/quorum_tree.hpp"
 
 namespace synod::inline SYNOD_ABI::detail {
@@ -73,5 +71,3 @@ std::size_t smallest_of_tree(Terms const& terms) {
 }
 
 }  // namespace synod::inline SYNOD_ABI::detail
-
-#include "synod/base/detail/restore_macros.inc"

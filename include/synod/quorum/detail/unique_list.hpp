@@ -2,8 +2,6 @@
 // Numbers distinct items in order of arrival: the keys of an electorate, the values of a tally.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <array>
 #include <bit>
 #include <concepts>
@@ -18,10 +16,10 @@
 #include <utility>
 #include <vector>
 
-#include "synod/base/abi.hpp"
-#include "synod/base/ids.hpp"
-#include "synod/base/random.hpp"
-#include "synod/hash/xxh3.hpp"
+#include "synod/base/detail/abi.hpp"
+#include "synod/base/detail/ids.hpp"
+#include "synod/base/detail/random.hpp"
+#include "synod/hash/detail/xxh3.hpp"
 
 namespace synod::inline SYNOD_ABI::detail {
 
@@ -171,5 +169,3 @@ class unique_list {
 };
 
 }  // namespace synod::inline SYNOD_ABI::detail
-
-#include "synod/base/detail/restore_macros.inc"

@@ -2,8 +2,6 @@
 // How an electorate stores, finds and names the keys of its voters.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <concepts>
 #include <cstdint>
 #include <sstream>
@@ -11,9 +9,9 @@
 #include <string_view>
 #include <type_traits>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/base/named_error.hpp"
-#include "synod/hash/policy.hpp"
+#include "synod/hash/detail/policy.hpp"
 #include "synod/quorum/detail/unique_list.hpp"
 #include "synod/quorum/detail/voter_name.hpp"
 #include "synod/quorum/named_tally.hpp"
@@ -111,5 +109,3 @@ template <class Node, class Name>
 inline constexpr bool is_ring_node_of<ring_voter<Node, Name>, Node> = true;
 
 }  // namespace synod::inline SYNOD_ABI::detail
-
-#include "synod/base/detail/restore_macros.inc"

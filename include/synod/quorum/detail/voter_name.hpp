@@ -7,8 +7,8 @@
 #include <cstdint>
 #include <type_traits>
 
-#include "synod/base/abi.hpp"
-#include "synod/base/ids.hpp"
+#include "synod/base/detail/abi.hpp"
+#include "synod/base/detail/ids.hpp"
 #include "synod/base/named_error.hpp"
 
 namespace synod::inline SYNOD_ABI::detail {

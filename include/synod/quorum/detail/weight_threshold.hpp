@@ -1,14 +1,13 @@
 // SPDX-License-Identifier: BSL-1.0
 // `more_than` and `at_least`: the weight that a quorum of an electorate needs.
+// Its names are public; its path is not.
 #pragma once
-
-#include "synod/base/detail/suspend_macros.inc"
 
 #include <concepts>
 #include <cstdint>
 #include <string>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/base/detail/uint128.hpp"
 #include "synod/base/named_error.hpp"
 
@@ -84,5 +83,3 @@ constexpr weight_threshold at_least(detail::weight_number auto weight) noexcept 
 }
 
 }  // namespace synod::inline SYNOD_ABI
-
-#include "synod/base/detail/restore_macros.inc"

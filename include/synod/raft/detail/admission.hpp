@@ -6,14 +6,13 @@
 #include <cstdint>
 #include <optional>
 
-#include "synod/base/abi.hpp"
 #include "synod/base/compiler.hpp"
-#include "synod/base/error.hpp"
-#include "synod/base/mutant.hpp"
+#include "synod/base/detail/abi.hpp"
+#include "synod/base/detail/error.hpp"
+#include "synod/base/detail/time.hpp"
 #include "synod/base/result.hpp"
-#include "synod/base/time.hpp"
+#include "synod/consensus/detail/log_protocol.hpp"
 #include "synod/consensus/detail/rejection.hpp"
-#include "synod/consensus/log_protocol.hpp"
 #include "synod/raft/members.hpp"
 #include "synod/raft/message.hpp"
 #include "synod/raft/quorums.hpp"
@@ -115,7 +114,7 @@ std::optional<rejection> rejection_of(raft::state<System, N> const& s,
               "voters in this change");
   if (!next) return rejection{refusal::impossible, next.error()};
   bool const is_safe = raft::all_steps_are_safe<System>(*next, elections_meet);
-  if (SYNOD_MUTANT(changes_to_unsafe_quorums, !is_safe, false))
+  if (!is_safe)
     return no(refusal::impossible, "raft: no safe quorums are known for the new members");
   if (next->is_joint() && !has_live_quorum(s, *next, now))
     return no(refusal::no_quorum, "raft: too few of the old or new voters have replied recently");

@@ -5,11 +5,10 @@
 
 #include <cstdint>
 
-#include "synod/base/abi.hpp"
 #include "synod/base/compiler.hpp"
-#include "synod/base/mutant.hpp"
-#include "synod/base/time.hpp"
-#include "synod/consensus/log_protocol.hpp"
+#include "synod/base/detail/abi.hpp"
+#include "synod/base/detail/time.hpp"
+#include "synod/consensus/detail/log_protocol.hpp"
 #include "synod/raft/append.hpp"
 #include "synod/raft/message.hpp"
 #include "synod/raft/state.hpp"
@@ -21,7 +20,7 @@ namespace synod::inline SYNOD_ABI::raft {
 /// a reply to a request from before a restart matches no read.
 template <class System, std::size_t N>
 std::uint64_t first_read_number(state<System, N> const& s) noexcept {
-  return SYNOD_MUTANT(read_numbers_repeat, s.writes.latest().life.value << 40, std::uint64_t{0});
+  return s.writes.latest().life.value << 40;
 }
 
 inline void request_read_index(auto& node) noexcept {
@@ -45,8 +44,7 @@ inline void start_follower_read(auto& node) noexcept {
 SYNOD_NOINLINE void retry_follower_reads(auto& node) noexcept {
   auto& s = node.state;
   // Otherwise new reads could arrive before each timer event, and put the election off for ever.
-  if (node.now >= *s.deadline && SYNOD_MUTANT(reads_postpone_elections, true, false))
-    s.leader.reset();
+  if (node.now >= *s.deadline) s.leader.reset();
   if (!s.leader || node.now >= *s.deadline)
     return node.fail_reads(detail::rejections::lost_leader, {});
   if (node.now >= s.reads_expire_at())
@@ -60,8 +58,7 @@ inline void handle_read_index_reply(step_context<Config, Host>& node, auto const
   if constexpr (read_host<Host>) {
     auto& s = node.state;
     std::uint64_t const asked = first_read_number(s) + s.reads.round;
-    std::uint64_t const later_reads =
-        SYNOD_MUTANT(grant_covers_later_reads, asked - reply.number, 0U);
+    std::uint64_t const later_reads = asked - reply.number;
     if (reply.term != s.term || later_reads >= s.reads.waiting.size()) return;
     while (s.reads.waiting.size() > later_reads)
       node.host.read_ready(s.reads.waiting.pop_front(), reply.position.index);

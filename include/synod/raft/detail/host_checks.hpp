@@ -2,16 +2,14 @@
 // Mistakes of a host that would otherwise look like lost messages.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <cstddef>
 #include <cstdint>
 
-#include "synod/base/abi.hpp"
 #include "synod/base/compiler.hpp"
-#include "synod/base/contract.hpp"
+#include "synod/base/detail/abi.hpp"
+#include "synod/base/detail/contract.hpp"
 #include "synod/base/result.hpp"
-#include "synod/consensus/protocol.hpp"
+#include "synod/consensus/detail/protocol.hpp"
 #include "synod/raft/message.hpp"
 
 namespace synod::inline SYNOD_ABI::detail {
@@ -59,5 +57,3 @@ struct temporary_core : Base {
 };
 
 }  // namespace synod::inline SYNOD_ABI::detail
-
-#include "synod/base/detail/restore_macros.inc"

@@ -5,12 +5,12 @@
 
 #include <cstddef>
 
-#include "synod/base/abi.hpp"
-#include "synod/base/error.hpp"
-#include "synod/base/fixed_vector.hpp"
-#include "synod/base/ids.hpp"
-#include "synod/consensus/log_protocol.hpp"
-#include "synod/consensus/progress.hpp"
+#include "synod/base/detail/abi.hpp"
+#include "synod/base/detail/error.hpp"
+#include "synod/base/detail/fixed_vector.hpp"
+#include "synod/base/detail/ids.hpp"
+#include "synod/consensus/detail/log_protocol.hpp"
+#include "synod/consensus/detail/progress.hpp"
 #include "synod/raft/state.hpp"
 
 namespace synod::inline SYNOD_ABI::detail {

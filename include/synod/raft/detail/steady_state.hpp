@@ -4,16 +4,14 @@
 // Each has the same effects as the general rules in append.hpp, from whose parts it is made.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <cstddef>
 
-#include "synod/base/abi.hpp"
 #include "synod/base/compiler.hpp"
-#include "synod/base/ids.hpp"
+#include "synod/base/detail/abi.hpp"
+#include "synod/base/detail/ids.hpp"
+#include "synod/consensus/detail/log_protocol.hpp"
+#include "synod/consensus/detail/progress.hpp"
 #include "synod/consensus/log.hpp"
-#include "synod/consensus/log_protocol.hpp"
-#include "synod/consensus/progress.hpp"
 #include "synod/raft/append.hpp"
 #include "synod/raft/message.hpp"
 #include "synod/raft/role.hpp"
@@ -92,5 +90,3 @@ SYNOD_ALWAYS_INLINE inline bool try_steady_state(auto&& node, auto const& event,
 }
 
 }  // namespace synod::inline SYNOD_ABI::detail
-
-#include "synod/base/detail/restore_macros.inc"

@@ -2,15 +2,13 @@
 // Describes a member of a class template to Boost.Hana.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <boost/hana/pair.hpp>
 #include <boost/hana/string.hpp>
 #include <boost/hana/tuple.hpp>
 #include <cstddef>
 #include <utility>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/reflect/detail/member_layout.hpp"
 
 namespace synod::inline SYNOD_ABI::detail {
@@ -36,5 +34,3 @@ constexpr auto accessor() noexcept {
 /// An element of the tuple that `boost::hana::accessors_impl::apply` returns.
 #define SYNOD_ACCESSOR(Type, member) \
   ::synod::detail::accessor<::synod::detail::member_name{#member}, &Type::member>()
-
-#include "synod/base/detail/restore_macros.inc"

@@ -3,15 +3,17 @@
 // template.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <cstddef>
 #include <cstdint>
+#include <string_view>
 #include <type_traits>
+#include <vector>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
+#include "synod/base/detail/type_origin.hpp"
+#include "synod/reflect/detail/open_struct.hpp"
+#include "synod/reflect/detail/source_names.hpp"
 #include "synod/reflect/detail/type_view.hpp"
-#include "synod/reflect/open_struct.hpp"
 
 namespace synod::inline SYNOD_ABI::detail {
 
@@ -22,6 +24,8 @@ struct type_node {
   type_node const* const* children = nullptr;  ///< null, or a list that ends with null
   char const* const* names = nullptr;          ///< of a described struct's members
   bool is_open = false;
+  char const* signature = nullptr;  ///< has the other names; see `names_in`
+  void (*append_default)(std::vector<std::byte>&) = nullptr;  ///< for a user's nested struct
 };
 
 /// `value` is defined later, so that a type can contain itself.
@@ -29,6 +33,31 @@ template <class T>
 struct node_of {
   static type_node const value;
 };
+/// For a call, a response or a state.
+template <class T>
+struct root_node_of {
+  static type_node const value;
+};
+
+/// Of its members, alternatives or enumerators. A name is empty if it is unknown.
+inline std::vector<std::string_view> names_of(type_node const& node) {
+  if (node.names == nullptr) return names_in(node.signature);
+  std::vector<std::string_view> all;
+  for (char const* const* each = node.names; *each != nullptr; ++each) all.emplace_back(*each);
+  return all;
+}
+
+/// Only these have names, and may grow: synod changes its own types by other means.
+template <class T>
+inline constexpr bool is_users_type = !is_declared_in<T>("synod::") && !is_declared_in<T>("std::");
+
+template <template <class...> class Variant, class... Ts>
+consteval char const* alternative_signature(Variant<Ts...> const*) {
+  return signature_of_names<
+      class_name<std::conditional_t<std::is_aggregate_v<Ts> && is_users_type<Ts>, Ts, void>,
+                 synod_name_end>...>();
+}
+
 template <class List>
 inline constexpr type_node const* nodes_in[] = {nullptr};
 template <template <class...> class List, class... Ts>
@@ -46,6 +75,8 @@ constexpr type_node describe_struct() {
     node.amount = std::uint64_t{T::period::num} << 32 ^ std::uint64_t{T::period::den};
     if constexpr (requires { typename T::clock; }) node.width = 1;
     if constexpr (requires { requires T::clock::is_steady; }) node.width = 2;
+  } else if constexpr (std::is_aggregate_v<T> && is_users_type<T>) {
+    node.signature = member_signature<T>(std::make_index_sequence<member_count<T>>{});
   }
   return node;
 }
@@ -88,9 +119,20 @@ constexpr type_node describe_type() {
   } else if constexpr (kind == shape::strong_number) {
     return {type_kind::identifier, sizeof(T)};
   } else if constexpr (bounded_enum<T>) {
-    return {type_kind::enumeration, sizeof(T), number_of(last_value(T{}))};
-  } else if constexpr (kind == shape::pair || kind == shape::variant) {
-    return {kind == shape::pair ? type_kind::record : type_kind::variant, 0, 0, nodes_in<T>};
+    constexpr std::uint64_t last = number_of(last_value(T{}));
+    constexpr std::size_t named = !is_users_type<T>              ? 0
+                                  : last < max_named_enumerators ? last + 1
+                                                                 : max_named_enumerators;
+    return {.kind = type_kind::enumeration,
+            .width = sizeof(T),
+            .amount = last,
+            .signature = enumerator_signature<T>(std::make_index_sequence<named>{})};
+  } else if constexpr (kind == shape::pair) {
+    return {type_kind::record, 0, 0, nodes_in<T>};
+  } else if constexpr (kind == shape::variant) {
+    return {.kind = type_kind::variant,
+            .children = nodes_in<T>,
+            .signature = alternative_signature(static_cast<T const*>(nullptr))};
   } else if constexpr (kind == shape::structure) {
     return describe_struct<T>();
   } else if constexpr (kind == shape::unknown || kind == shape::enumeration) {
@@ -101,7 +143,32 @@ constexpr type_node describe_type() {
 }
 
 template <class T>
-type_node const node_of<T>::value = describe_type<T>();
+void append_default_of(std::vector<std::byte>& out) {
+  T const value{};
+  std::size_t const before = out.size();
+  out.resize(before + size_of_encoding(value));
+  byte_writer{out.data() + before}.put(value);
+}
+
+template <class T>
+constexpr type_node describe_nested() {
+  type_node node = describe_type<T>();
+  if constexpr (shape_of<T>() == shape::structure && !is_open_member<T>) {
+    if constexpr (is_users_type<T> && requires { T{}; })
+      node.append_default = &append_default_of<T>;
+  }
+  return node;
+}
+
+template <class T>
+type_node const node_of<T>::value = describe_nested<T>();
+template <class T>
+type_node const root_node_of<T>::value = describe_type<T>();
+
+/// Anything but a struct may occur within itself, and must then be the same node.
+template <class T>
+inline constexpr type_node const* root_of =
+    &std::conditional_t<shape_of<T>() == shape::structure, root_node_of<T>, node_of<T>>::value;
 
 /// The nodes that enclose one, from the innermost on.
 struct node_path {
@@ -135,5 +202,3 @@ inline void append_open_type(type_words& out, type_node const* node) {
 }
 
 }  // namespace synod::inline SYNOD_ABI::detail
-
-#include "synod/base/detail/restore_macros.inc"

@@ -2,15 +2,13 @@
 // The stored form of a type, and how two are compared. docs/stored-formats.md has the encoding.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <span>
 #include <vector>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 
 namespace synod::inline SYNOD_ABI::detail {
 
@@ -27,10 +25,10 @@ enum class type_kind : std::uint8_t {
   optional,
   sequence,
   collection,  ///< filled by `insert`. Width 1: by ordered keys; 2: by hashed keys
-  record,
+  record,      ///< may get further children; for its width, see `has_grown`
   part,
-  open,     ///< may get further children
-  variant,  ///< likewise
+  open,     ///< a call, a response or a state; it tells how many of its children it has
+  variant,  ///< may get further children
   // These have an amount.
   enumeration = 16,  ///< its last value, which may grow
   bounded,           ///< the capacity, which may grow
@@ -110,10 +108,12 @@ enum class type_match : std::uint8_t {
 /// Without regard to the children's types.
 inline type_match match_outside(type_view own, type_view other) noexcept {
   type_kind const kind = own.kind();
-  if (kind != other.kind() || own.width() != other.width()) return type_match::conflicts;
+  if (kind != other.kind() || (kind != type_kind::record && own.width() != other.width()))
+    return type_match::conflicts;
   if (own.amount() == other.amount() && own.children() == other.children())
     return type_match::covers;
-  if (kind < type_kind::open || kind > type_kind::bounded) return type_match::conflicts;
+  if (kind != type_kind::record && (kind < type_kind::open || kind > type_kind::bounded))
+    return type_match::conflicts;
   return own.amount() < other.amount() || own.children() < other.children() ? type_match::lacks
                                                                             : type_match::covers;
 }
@@ -130,6 +130,36 @@ inline type_match match_types(type_view own, type_view other, int depth = 0) noe
   return worst;
 }
 
+/// Whether a nested struct of `a` has more members than the one at the same place in `b`.
+inline bool has_larger_struct(type_view a, type_view b, int depth = 0) noexcept {
+  if (a.kind() != b.kind() || a == b || depth == type_view::max_depth) return false;
+  bool const is_struct = a.kind() == type_kind::record;
+  for (a = a.child(), b = b.child(); a && b; a = a.next(), b = b.next()) {
+    if (has_larger_struct(a, b, depth + 1)) return true;
+  }
+  return is_struct && a;
+}
+inline bool structs_differ(type_view a, type_view b) noexcept {
+  return has_larger_struct(a, b) || has_larger_struct(b, a);
+}
+inline bool has_struct(type_view type, int depth = 0) noexcept {
+  for (type_view each = type.child(); each && depth < type_view::max_depth; each = each.next()) {
+    if (has_struct(each, depth + 1)) return true;
+  }
+  return type.kind() == type_kind::record;
+}
+
+/// `own`, without the members of nested structs that `other` lacks.
+inline void append_narrowed_type(type_words& out, type_view own, type_view other) {
+  if (own.kind() != other.kind()) other = {};
+  std::size_t const start = begin_type(out, own.kind(), own.width(), own.amount());
+  bool const is_limited = other && own.kind() == type_kind::record;
+  for (own = own.child(), other = other.child(); own && (other || !is_limited);
+       own = own.next(), other = other.next())
+    append_narrowed_type(out, own, other);
+  end_type(out, start);
+}
+
 /// What both have. Where they conflict, it follows `a`.
 inline void append_common_type(type_words& out, type_view a, type_view b, int depth = 0) {
   if (a.kind() == type_kind::any) a = b;
@@ -142,5 +172,3 @@ inline void append_common_type(type_words& out, type_view a, type_view b, int de
 }
 
 }  // namespace synod::inline SYNOD_ABI::detail
-
-#include "synod/base/detail/restore_macros.inc"

@@ -2,15 +2,13 @@
 // The measured time of each kind of command, and of those that are not yet applied.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <algorithm>
 #include <array>
 #include <cstddef>
 #include <cstdint>
 
-#include "synod/base/abi.hpp"
-#include "synod/base/time.hpp"
+#include "synod/base/detail/abi.hpp"
+#include "synod/base/detail/time.hpp"
 #include "synod/machine/detail/call_kind.hpp"
 
 namespace synod::inline SYNOD_ABI::detail {
@@ -66,5 +64,3 @@ class pending_work {
 };
 
 }  // namespace synod::inline SYNOD_ABI::detail
-
-#include "synod/base/detail/restore_macros.inc"

@@ -3,8 +3,6 @@
 // which would otherwise learn it only from the next append or heartbeat.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <array>
 #include <cstddef>
 #include <cstdint>
@@ -12,11 +10,11 @@
 #include <span>
 #include <vector>
 
-#include "synod/base/abi.hpp"
-#include "synod/base/ids.hpp"
-#include "synod/base/time.hpp"
+#include "synod/base/detail/abi.hpp"
+#include "synod/base/detail/ids.hpp"
+#include "synod/base/detail/time.hpp"
 #include "synod/consensus/log.hpp"
-#include "synod/replica/options.hpp"
+#include "synod/replica/detail/options.hpp"
 
 namespace synod::inline SYNOD_ABI::detail {
 
@@ -97,5 +95,3 @@ class commit_notices {
 };
 
 }  // namespace synod::inline SYNOD_ABI::detail
-
-#include "synod/base/detail/restore_macros.inc"

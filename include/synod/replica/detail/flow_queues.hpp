@@ -2,17 +2,15 @@
 // One queue of waiting requests for each flow. The flows take turns.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <cstddef>
 #include <cstdint>
 #include <list>
 #include <map>
 #include <utility>
 
-#include "synod/base/abi.hpp"
-#include "synod/base/time.hpp"
-#include "synod/replica/answer.hpp"
+#include "synod/base/detail/abi.hpp"
+#include "synod/base/detail/time.hpp"
+#include "synod/replica/detail/answer.hpp"
 
 namespace synod::inline SYNOD_ABI::detail {
 
@@ -74,5 +72,3 @@ class flow_queues {
 };
 
 }  // namespace synod::inline SYNOD_ABI::detail
-
-#include "synod/base/detail/restore_macros.inc"

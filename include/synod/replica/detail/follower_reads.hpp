@@ -2,25 +2,22 @@
 // The part of a replica by which a follower gets read indexes and commit notices from its leader.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <cstddef>
 #include <cstdint>
 #include <optional>
 #include <span>
 #include <utility>
 
-#include "synod/base/abi.hpp"
-#include "synod/base/mutant.hpp"
-#include "synod/base/time.hpp"
-#include "synod/consensus/log_protocol.hpp"
-#include "synod/replica/answer.hpp"
+#include "synod/base/detail/abi.hpp"
+#include "synod/base/detail/time.hpp"
+#include "synod/consensus/detail/log_protocol.hpp"
+#include "synod/replica/detail/answer.hpp"
 #include "synod/replica/detail/commit_notices.hpp"
 #include "synod/replica/detail/follower_round.hpp"
-#include "synod/replica/forwarded_request.hpp"
+#include "synod/replica/detail/forwarded_request.hpp"
+#include "synod/replica/detail/options.hpp"
+#include "synod/replica/detail/pending_queries.hpp"
 #include "synod/replica/forwarding.hpp"
-#include "synod/replica/options.hpp"
-#include "synod/replica/pending_queries.hpp"
 
 namespace synod::inline SYNOD_ABI::detail {
 
@@ -102,5 +99,3 @@ class follower_reads {
 };
 
 }  // namespace synod::inline SYNOD_ABI::detail
-
-#include "synod/base/detail/restore_macros.inc"

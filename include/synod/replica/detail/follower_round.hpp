@@ -5,12 +5,11 @@
 #include <cstdint>
 #include <optional>
 
-#include "synod/base/abi.hpp"
-#include "synod/base/mutant.hpp"
-#include "synod/base/time.hpp"
-#include "synod/replica/forwarded_request.hpp"
-#include "synod/replica/options.hpp"
-#include "synod/replica/pending_queries.hpp"
+#include "synod/base/detail/abi.hpp"
+#include "synod/base/detail/time.hpp"
+#include "synod/replica/detail/forwarded_request.hpp"
+#include "synod/replica/detail/options.hpp"
+#include "synod/replica/detail/pending_queries.hpp"
 
 namespace synod::inline SYNOD_ABI::detail {
 
@@ -39,11 +38,10 @@ class follower_round {
   }
   /// Whether this is the reply that the round waits for.
   bool awaits(node_id from, std::uint64_t number) const noexcept {
-    return deadline_ && !index_ && from == asked_ &&
-           SYNOD_MUTANT(follower_takes_any_index, number == number_, true);
+    return deadline_ && !index_ && from == asked_ && number == number_;
   }
   void confirmed(log_index index, instant now) noexcept {
-    index_ = SYNOD_MUTANT(follower_reads_stale, index, log_index{});
+    index_ = index;
     deadline_ = now + duration{timeout_.ns / 100};
   }
   bool is_confirmed() const noexcept { return deadline_ && index_; }

@@ -6,13 +6,13 @@
 #include <cstddef>
 #include <span>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/base/detail/hook_probe.hpp"
 #include "synod/machine/detail/byte_machine_hooks.hpp"
-#include "synod/replica/answer.hpp"
+#include "synod/replica/detail/answer.hpp"
+#include "synod/replica/detail/forwarded_request.hpp"
 #include "synod/replica/detail/sink_hooks.hpp"
-#include "synod/replica/forwarded_request.hpp"
-#include "synod/replica/turn_budget.hpp"
+#include "synod/replica/detail/turn_budget.hpp"
 
 namespace synod::inline SYNOD_ABI::detail {
 

@@ -2,14 +2,12 @@
 // The entries by which a leader records the initial state and the limits of a `sessions` machine.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <cstddef>
 #include <cstdint>
 #include <span>
 #include <vector>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/consensus/payload.hpp"
 
 namespace synod::inline SYNOD_ABI::detail {
@@ -77,5 +75,3 @@ class history_entries {
 };
 
 }  // namespace synod::inline SYNOD_ABI::detail
-
-#include "synod/base/detail/restore_macros.inc"

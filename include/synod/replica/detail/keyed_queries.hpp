@@ -2,8 +2,6 @@
 // Held queries that sleep until a command wakes one of their keys.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <cstddef>
 #include <cstdint>
 #include <map>
@@ -13,9 +11,9 @@
 #include <utility>
 #include <vector>
 
-#include "synod/base/abi.hpp"
-#include "synod/machine/context.hpp"
-#include "synod/replica/answer.hpp"
+#include "synod/base/detail/abi.hpp"
+#include "synod/machine/detail/context.hpp"
+#include "synod/replica/detail/answer.hpp"
 #include "synod/replica/detail/range_index.hpp"
 
 namespace synod::inline SYNOD_ABI::detail {
@@ -122,5 +120,3 @@ class keyed_queries {
 };
 
 }  // namespace synod::inline SYNOD_ABI::detail
-
-#include "synod/base/detail/restore_macros.inc"

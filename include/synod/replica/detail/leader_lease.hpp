@@ -2,18 +2,15 @@
 // The part of a replica that logs and renews a `read_lease`, and waits for earlier ones.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <algorithm>
 #include <optional>
 
-#include "synod/base/abi.hpp"
-#include "synod/base/mutant.hpp"
-#include "synod/base/time.hpp"
-#include "synod/consensus/log_protocol.hpp"
-#include "synod/replica/answer.hpp"
+#include "synod/base/detail/abi.hpp"
+#include "synod/base/detail/time.hpp"
+#include "synod/consensus/detail/log_protocol.hpp"
+#include "synod/replica/detail/answer.hpp"
 #include "synod/replica/detail/read_lease.hpp"
-#include "synod/replica/replicated_time.hpp"
+#include "synod/replica/detail/replicated_time.hpp"
 
 namespace synod::inline SYNOD_ABI::detail {
 
@@ -108,5 +105,3 @@ class leader_lease {
 };
 
 }  // namespace synod::inline SYNOD_ABI::detail
-
-#include "synod/base/detail/restore_macros.inc"

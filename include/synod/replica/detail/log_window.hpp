@@ -6,17 +6,14 @@
 // rejected.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <algorithm>
 #include <cstdint>
 
-#include "synod/base/abi.hpp"
-#include "synod/base/array_queue.hpp"
+#include "synod/base/detail/abi.hpp"
+#include "synod/base/detail/array_queue.hpp"
 #include "synod/base/detail/byte_window.hpp"
-#include "synod/base/ids.hpp"
-#include "synod/base/mutant.hpp"
-#include "synod/base/time.hpp"
+#include "synod/base/detail/ids.hpp"
+#include "synod/base/detail/time.hpp"
 
 namespace synod::inline SYNOD_ABI::detail {
 
@@ -51,8 +48,8 @@ class log_window {
   void on_append(log_index last, std::uint64_t entries, std::uint64_t bytes, instant now) {
     uncommitted_bytes_ += bytes;
     // A time entry just before a large batch is delivered early, which would shrink the window.
-    if (SYNOD_MUTANT(time_entries_shrink_the_window, bytes > bytes_.floor(), false) &&
-        !appends_.empty() && appends_.back().at == now && appends_.back().bytes < bytes / 64) {
+    if (bytes > bytes_.floor() && !appends_.empty() && appends_.back().at == now &&
+        appends_.back().bytes < bytes / 64) {
       appends_.back() = {last, entries, appends_.back().bytes + bytes, uncommitted_bytes_, now};
       return;
     }
@@ -100,5 +97,3 @@ class log_window {
 };
 
 }  // namespace synod::inline SYNOD_ABI::detail
-
-#include "synod/base/detail/restore_macros.inc"

@@ -2,16 +2,14 @@
 // Reads the commands in a range of a log.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <algorithm>
 #include <optional>
 
-#include "synod/base/abi.hpp"
-#include "synod/base/contract.hpp"
-#include "synod/base/ids.hpp"
+#include "synod/base/detail/abi.hpp"
+#include "synod/base/detail/contract.hpp"
+#include "synod/base/detail/ids.hpp"
+#include "synod/consensus/detail/log_protocol.hpp"
 #include "synod/consensus/log.hpp"
-#include "synod/consensus/log_protocol.hpp"
 #include "synod/consensus/payload.hpp"
 
 namespace synod::inline SYNOD_ABI::detail {
@@ -32,5 +30,3 @@ void for_each_logged_command(auto const& log, log_index after, log_index last, a
 }
 
 }  // namespace synod::inline SYNOD_ABI::detail
-
-#include "synod/base/detail/restore_macros.inc"

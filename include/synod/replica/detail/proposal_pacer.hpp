@@ -2,19 +2,16 @@
 // Decides when a leader's proposals enter its log.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <optional>
 #include <span>
 
-#include "synod/base/abi.hpp"
-#include "synod/base/mutant.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/replica/detail/log_window.hpp"
 #include "synod/replica/detail/proposal_queue.hpp"
-#include "synod/replica/turn_budget.hpp"
+#include "synod/replica/detail/turn_budget.hpp"
 
 namespace synod::inline SYNOD_ABI::detail {
 
@@ -73,8 +70,7 @@ class proposal_pacer {
     return next;
   }
   void expire(instant now, auto const& tell) {
-    if (SYNOD_MUTANT(queued_proposals_never_expire, true, false))
-      queue.expire(window.max_wait(last_cost_), applied_at_, now, tell);
+    queue.expire(window.max_wait(last_cost_), applied_at_, now, tell);
   }
 
  private:
@@ -82,16 +78,13 @@ class proposal_pacer {
     if (log.is_held) return {};
     if (log.entries == 0) log.pending.clear();  // some were refused or superseded
     auto const minus = [](std::uint64_t a, std::uint64_t b) { return a > b ? a - b : 0; };
-    std::uint64_t const sharers = SYNOD_MUTANT(
-        each_group_fills_a_window, std::max<std::uint64_t>(log.budget.busy_replicas(), 1), 1);
-    std::uint64_t const work =
-        SYNOD_MUTANT(log_takes_all_commands, window.max_work().ns / sharers, UINT64_MAX);
-    std::uint64_t const entries =
-        SYNOD_MUTANT(bursts_start_large, window.max_entries(), UINT32_MAX);
+    std::uint64_t const sharers = std::max<std::uint64_t>(log.budget.busy_replicas(), 1);
+    std::uint64_t const work = window.max_work().ns / sharers;
+    std::uint64_t const entries = window.max_entries();
     std::uint64_t const bytes = window.uncommitted_bytes() + log.batched_bytes;
     return {minus(entries, log.entries),
             {minus(work, log.pending.total(log.budget.costs()).ns)},
-            minus(SYNOD_MUTANT(log_takes_all_bytes, window.max_bytes(now), UINT32_MAX), bytes),
+            minus(window.max_bytes(now), bytes),
             bytes == 0};
   }
   static duration cost_of(std::span<std::byte const> entry, auto const& log) noexcept {
@@ -110,5 +103,3 @@ class proposal_pacer {
 };
 
 }  // namespace synod::inline SYNOD_ABI::detail
-
-#include "synod/base/detail/restore_macros.inc"

@@ -2,8 +2,6 @@
 // The proposals that wait for room in a leader's `log_window`.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
@@ -11,10 +9,9 @@
 #include <span>
 #include <vector>
 
-#include "synod/base/abi.hpp"
-#include "synod/base/mutant.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/consensus/payload.hpp"
-#include "synod/replica/answer.hpp"
+#include "synod/replica/detail/answer.hpp"
 #include "synod/replica/detail/flow_queues.hpp"
 #include "synod/replica/detail/log_window.hpp"
 
@@ -60,8 +57,7 @@ class proposal_queue {
     std::optional<released> next;
     flows_.take_turn([&](queue& flow) {
       auto const one = std::find_if(flow.begin(), flow.end(), [&](proposal const& each) {
-        return !each.refused && each.sent != each.entries &&
-               SYNOD_MUTANT(parts_overtake_commits, each.last <= commit, true);
+        return !each.refused && each.sent != each.entries && each.last <= commit;
       });
       if (one == flow.end()) return false;
       next = take_part(*one, free, cost_of);
@@ -200,5 +196,3 @@ class proposal_queue {
 };
 
 }  // namespace synod::inline SYNOD_ABI::detail
-
-#include "synod/base/detail/restore_macros.inc"

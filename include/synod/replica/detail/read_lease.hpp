@@ -9,20 +9,17 @@
 // waited for all earlier leases, and it gives up its own lease first.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <array>
 #include <cstddef>
 #include <cstdint>
 #include <optional>
 #include <span>
 
-#include "synod/base/abi.hpp"
-#include "synod/base/ids.hpp"
-#include "synod/base/mutant.hpp"
-#include "synod/base/time.hpp"
+#include "synod/base/detail/abi.hpp"
+#include "synod/base/detail/ids.hpp"
+#include "synod/base/detail/time.hpp"
+#include "synod/consensus/detail/log_protocol.hpp"
 #include "synod/consensus/log.hpp"
-#include "synod/consensus/log_protocol.hpp"
 #include "synod/consensus/payload.hpp"
 #include "synod/replica/detail/logged_commands.hpp"
 
@@ -64,11 +61,9 @@ class read_lease {
       if (!span) return false;
       term_ = term;
       // Covers clocks that run up to 5% fast and 5% slow.
-      std::uint64_t const margin = SYNOD_MUTANT(lease_ignores_drift, span->ns / 8, 0);
-      commits_at_ = now + duration{SYNOD_MUTANT(successor_ignores_lease, span->ns + margin, 0)};
-      if (SYNOD_MUTANT(loading_leader_forgets_commits, false, true)) is_waiting_ = false;
-      is_waiting_ =
-          SYNOD_MUTANT(load_forgets_held_commits, is_waiting_, false) || now < commits_at_;
+      std::uint64_t const margin = span->ns / 8;
+      commits_at_ = now + duration{span->ns + margin};
+      is_waiting_ = is_waiting_ || now < commits_at_;
     }
     return now >= commits_at_;
   }
@@ -121,5 +116,3 @@ class read_lease {
 };
 
 }  // namespace synod::inline SYNOD_ABI::detail
-
-#include "synod/base/detail/restore_macros.inc"

@@ -2,23 +2,20 @@
 // The part of a replica that confirms queries in rounds, and runs them.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <cstddef>
 #include <cstdint>
 #include <optional>
 #include <span>
 #include <utility>
 
-#include "synod/base/abi.hpp"
-#include "synod/base/mutant.hpp"
-#include "synod/base/time.hpp"
-#include "synod/consensus/log_protocol.hpp"
-#include "synod/replica/answer.hpp"
-#include "synod/replica/forwarded_request.hpp"
+#include "synod/base/detail/abi.hpp"
+#include "synod/base/detail/time.hpp"
+#include "synod/consensus/detail/log_protocol.hpp"
+#include "synod/replica/detail/answer.hpp"
+#include "synod/replica/detail/forwarded_request.hpp"
+#include "synod/replica/detail/options.hpp"
+#include "synod/replica/detail/pending_queries.hpp"
 #include "synod/replica/forwarding.hpp"
-#include "synod/replica/options.hpp"
-#include "synod/replica/pending_queries.hpp"
 
 namespace synod::inline SYNOD_ABI::detail {
 
@@ -58,7 +55,7 @@ class read_path {
     if constexpr (Replica::supports_follower_reads) node.follower_.serve(node, queries_, now);
     if (std::exchange(installs_seen_, node.applier_.snapshots_installed()) !=
         node.applier_.snapshots_installed()) {
-      SYNOD_MUTANT(snapshot_wakes_nobody, queries_.keyed().wake_all(), void());
+      queries_.keyed().wake_all();
     }
     if (queries_.is_idle()) return false;
     if (queries_.has_failed()) {
@@ -71,10 +68,11 @@ class read_path {
     queries_.release(now, [&](requester const& who) { node.tell(who, no_answer()); });
     queries_.release_if_stale([&](requester const& who) { node.refuse(who, refusal::not_leader); });
     if (!queries_.wants_round() || (node.leads_ && node.has_unrecorded_state())) return false;
+    if constexpr (Replica::moves_time) {
+      if (node.time_.awaits_date(node)) return false;
+    }
     // Another round would raise the index that the confirmed queries wait for, again and again.
-    if (SYNOD_MUTANT(reads_chase_the_backlog, node.leads_ && has_entries_to_apply(node), false) &&
-        queries_.has_confirmed())
-      return false;
+    if (node.leads_ && has_entries_to_apply(node) && queries_.has_confirmed()) return false;
     begin_round(node, now);
     return true;
   }
@@ -82,7 +80,7 @@ class read_path {
   void run_before_commands(Replica& node, instant now) noexcept {
     if (!queries_.has_backlog() || node.is_budget_spent()) return;
     goes_first_ = !goes_first_;
-    if (SYNOD_MUTANT(commands_starve_queries, goes_first_, false)) run_queries(node, now);
+    if (goes_first_) run_queries(node, now);
   }
   /// Ends the queries that a database has run. Returns whether there were any.
   bool take_answers(Replica& node) noexcept {
@@ -121,7 +119,8 @@ class read_path {
     if constexpr (Replica::has_leases) {
       if (node.lease_.is_held(node, now)) {
         // A time entry would cost the round trip that the lease saves.
-        if (node.machine().next_deadline().value_or(Replica::never) <= node.time_.estimate(now))
+        if (node.time_.dates_queries(node) ||
+            node.machine().next_deadline().value_or(Replica::never) <= node.time_.estimate(now))
           at_least = node.time_.refresh(node, now);
         ++node.counters_.leased_rounds;
         return queries_.ready(queries_.begin_round(at_least), node.core().commit());
@@ -135,7 +134,7 @@ class read_path {
       return run_query(node, who, query);
     };
     queries_.serve(node.applied(), now, run, node.budget());
-    if (SYNOD_MUTANT(deferred_queries_never_expire, node.budget() != nullptr, false)) {
+    if (node.budget() != nullptr) {
       duration cost = node.budget()->last_step();
       if constexpr (Replica::may_have_database) {
         if (auto const* const database = node.handler_->synod_database())
@@ -183,5 +182,3 @@ class read_path {
 };
 
 }  // namespace synod::inline SYNOD_ABI::detail
-
-#include "synod/base/detail/restore_macros.inc"

@@ -6,10 +6,10 @@
 #include <optional>
 #include <type_traits>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/base/detail/hook_probe.hpp"
-#include "synod/consensus/log_protocol.hpp"
-#include "synod/replica/transport.hpp"
+#include "synod/consensus/detail/log_protocol.hpp"
+#include "synod/replica/detail/transport.hpp"
 #include "synod/store/detail/store_hooks.hpp"
 
 namespace synod::inline SYNOD_ABI::detail {

@@ -2,16 +2,14 @@
 // Captures the `wait_on` and `wake` calls of a running machine as ordered strings.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <cstddef>
 #include <cstdint>
 #include <string>
 #include <utility>
 #include <vector>
 
-#include "synod/base/abi.hpp"
-#include "synod/machine/context.hpp"
+#include "synod/base/detail/abi.hpp"
+#include "synod/machine/detail/context.hpp"
 #include "synod/replica/detail/range_index.hpp"
 
 namespace synod::inline SYNOD_ABI::detail {
@@ -65,11 +63,13 @@ class wait_recorder final : public wake_scope {
   }
 
   std::vector<wake_range> ranges;
-  bool is_keyed = false;  ///< false: any command may unblock the query
+  bool is_keyed = false;      ///< false: any command may unblock the query
+  bool awaits_locks = false;  ///< others wait for it in turn, so it must not be late
 
  private:
   wake_range& add(wake_key space, wake_key first) {
     is_keyed |= space.text != nullptr || space.value != UINT64_MAX;  // see `ended_leases`
+    awaits_locks |= space.text == nullptr && space.value == lock_tickets.value;
     flatten(space, first, ranges.emplace_back().first);
     return ranges.back();
   }
@@ -92,5 +92,3 @@ class wake_relay final : public wake_scope {
 };
 
 }  // namespace synod::inline SYNOD_ABI::detail
-
-#include "synod/base/detail/restore_macros.inc"

@@ -2,8 +2,6 @@
 // The part of a replica that takes proposals through the pacer and the batcher into the log.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
@@ -11,19 +9,18 @@
 #include <span>
 #include <utility>
 
-#include "synod/base/abi.hpp"
 #include "synod/base/compiler.hpp"
-#include "synod/base/mutant.hpp"
-#include "synod/base/time.hpp"
-#include "synod/consensus/log_protocol.hpp"
+#include "synod/base/detail/abi.hpp"
+#include "synod/base/detail/time.hpp"
+#include "synod/consensus/detail/log_protocol.hpp"
 #include "synod/consensus/payload.hpp"
-#include "synod/replica/answer.hpp"
 #include "synod/replica/batcher.hpp"
+#include "synod/replica/detail/answer.hpp"
+#include "synod/replica/detail/forwarded_request.hpp"
 #include "synod/replica/detail/history_entries.hpp"
+#include "synod/replica/detail/options.hpp"
+#include "synod/replica/detail/parts.hpp"
 #include "synod/replica/detail/proposal_pacer.hpp"
-#include "synod/replica/forwarded_request.hpp"
-#include "synod/replica/options.hpp"
-#include "synod/replica/parts.hpp"
 
 namespace synod::inline SYNOD_ABI::detail {
 
@@ -75,9 +72,14 @@ class write_path {
       }
       if (node.applier_.awaits_first_snapshot(node.log())) return node.refuse(who, refusal::full);
     }
+    if constexpr (Replica::moves_time) {
+      if (node.time_.awaits_date(node) && who.is != requester::kind::nobody) [[unlikely]] {
+        node.settle(now);
+        if (node.time_.awaits_date(node)) return node.refuse(who, refusal::full);
+      }
+    }
     if constexpr (Replica::paces) {
-      if (node.budget() != nullptr &&
-          SYNOD_MUTANT(renewals_wait_for_the_log, who.flow.is_paced(), who.flow != flow_id{})) {
+      if (node.budget() != nullptr && who.flow.is_paced()) {
         pacer_.observe(node.core().commit(), node.applied(), now);
         if (!pacer_.admit(entries, pacer_view(node), now))
           return queue_proposal(node, who, entries, now);
@@ -152,7 +154,7 @@ class write_path {
     if constexpr (Replica::supports_follower_reads) node.follower_.on_append(node.core().commit());
     node.counters_.time_entries += source.time_entries;
     node.counters_.commands += source.entries.entries - source.time_entries;
-    first.index.value += SYNOD_MUTANT(time_entry_not_counted, source.time_entries, 0);
+    first.index.value += source.time_entries;
     if constexpr (Replica::paces) note_parts(source.proposals, first.index);
     first.index = node.applier_.waiting().add_all(source.proposals, first.index, first.ballot);
     if constexpr (Replica::collects)
@@ -192,7 +194,7 @@ class write_path {
   }
   void on_new_role([[maybe_unused]] Replica& node, [[maybe_unused]] instant now) noexcept {
     end_burst();
-    if (SYNOD_MUTANT(batch_of_an_old_term, true, false)) batcher_.give_up();
+    batcher_.give_up();
     if constexpr (Replica::paces) {
       pacer_.window.begin_term();
       close_queue(node, refusal::not_leader, now);
@@ -222,8 +224,7 @@ class write_path {
   bool awaits_urgent(log_index upto) const noexcept { return pacer_.awaits_urgent(upto); }
   void for_each_deadline(auto const& visit) const noexcept {
     visit(batcher_.due());
-    if (SYNOD_MUTANT(burst_has_no_deadline, holds_burst(), false) && batcher_.due())
-      visit(instant{});
+    if (holds_burst() && batcher_.due()) visit(instant{});
     if constexpr (Replica::paces) {
       if (!pacer_.queue.empty()) visit(pacer_.queue.next_expiry());
     }
@@ -264,7 +265,7 @@ class write_path {
   /// If the core is full anyway (e.g. the local disk lags by 64 writes), commands are refused.
   SYNOD_NOINLINE void flush(Replica& node, instant now) noexcept {
     for (int batches = 0; !batcher_.empty(); ++batches) {
-      if (SYNOD_MUTANT(batches_overrun_the_writes, batches == max_batches_per_flush, false)) return;
+      if (batches == max_batches_per_flush) return;
       // Leaves room for one time entry.
       std::uint64_t const used =
           1 + (batcher_.under_way() ? batcher_.last().value - node.applied().value : 0);
@@ -272,9 +273,7 @@ class write_path {
       command_batch const batch = batcher_.front(max_batch_bytes_, room);
       if (batch.entries.entries > room && batcher_.under_way()) return;
       propose_batch(node, batch, now);
-      if (SYNOD_MUTANT(batch_kept_once_more, true, node.counters_.batches % 16 != 0)) {
-        batcher_.drop(batch);
-      }
+      batcher_.drop(batch);
     }
   }
   SYNOD_ALWAYS_INLINE void propose_batch(Replica& node, command_batch const& batch,
@@ -314,8 +313,7 @@ class write_path {
   }
   /// A large batch does not wait for the one in flight, or the links would idle meanwhile.
   bool should_pipeline(Replica const& node) const noexcept {
-    return SYNOD_MUTANT(batches_never_overlap, node.leads_, false) &&
-           pacer_.window.is_worth_a_batch(batcher_.queued_bytes());
+    return node.leads_ && pacer_.window.is_worth_a_batch(batcher_.queued_bytes());
   }
   void queue_proposal(Replica& node, requester const& who, payload entries, instant now) noexcept {
     if (pacer_.queue.bytes() > node.settings_.max_waiting_bytes)
@@ -361,5 +359,3 @@ class write_path {
 };
 
 }  // namespace synod::inline SYNOD_ABI::detail
-
-#include "synod/base/detail/restore_macros.inc"

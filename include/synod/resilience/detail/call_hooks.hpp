@@ -5,10 +5,10 @@
 #include <concepts>
 #include <source_location>
 
-#include "synod/base/call_outcome.hpp"
+#include "synod/base/detail/call_outcome.hpp"
 #include "synod/base/detail/hook_probe.hpp"
-#include "synod/base/random.hpp"
-#include "synod/base/time.hpp"
+#include "synod/base/detail/random.hpp"
+#include "synod/base/detail/time.hpp"
 #include "synod/resilience/hedging_policy.hpp"
 #include "synod/resilience/retry_policy.hpp"
 

@@ -5,9 +5,9 @@
 #include <cstdint>
 #include <source_location>
 
-#include "synod/base/abi.hpp"
 #include "synod/base/compiler.hpp"
-#include "synod/base/contract.hpp"
+#include "synod/base/detail/abi.hpp"
+#include "synod/base/detail/contract.hpp"
 
 #define SYNOD_KEEP_POLICY \
   SYNOD_DELETED("a permit refers to its policy: store the policy in a variable first")

@@ -6,8 +6,7 @@
 #include <cstddef>
 #include <cstdint>
 
-#include "synod/base/mutant.hpp"
-#include "synod/base/time.hpp"
+#include "synod/base/detail/time.hpp"
 
 namespace synod::inline SYNOD_ABI::detail {
 
@@ -41,7 +40,7 @@ class windowed_sum {
   constexpr void advance(instant now) noexcept {
     if (now < began_) began_ = now;
     duration const elapsed = now - began_;
-    if (SYNOD_MUTANT(credits_never_expire, elapsed < slice_, true)) return;
+    if (elapsed < slice_) return;
     push(current_);
     current_ = 0;
     std::uint64_t const passed = elapsed.ns / slice_.ns - 1;  // without anybody looking

@@ -2,19 +2,16 @@
 // AnchorHash on numbers: buckets that are removed and come back, without a node's name in sight.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <algorithm>
 #include <bit>
 #include <cstddef>
 #include <cstdint>
 #include <span>
 
-#include "synod/base/abi.hpp"
 #include "synod/base/compiler.hpp"
-#include "synod/base/mutant.hpp"
-#include "synod/base/random.hpp"
-#include "synod/ring/bucket.hpp"
+#include "synod/base/detail/abi.hpp"
+#include "synod/base/detail/random.hpp"
+#include "synod/ring/detail/bucket.hpp"
 #include "synod/ring/detail/shared_array.hpp"
 #include "synod/ring/jump_back.hpp"
 #include "synod/ring/node.hpp"
@@ -200,10 +197,7 @@ class anchor_table {
   anchor_view view() const noexcept { return {buckets_.data(), count(), first_draw_, anchored_}; }
 
   friend bool operator==(anchor_table const& a, anchor_table const& b) noexcept {
-    auto const same = [](anchor_bucket one, anchor_bucket other) {
-      return SYNOD_MUTANT(anchor_forgets_the_order, one == other,
-                          (one.left == 0) == (other.left == 0));
-    };
+    auto const same = [](anchor_bucket one, anchor_bucket other) { return one == other; };
     return a.anchored_ == b.anchored_ &&
            std::equal(a.buckets_.data(), a.buckets_.data() + a.count(), b.buckets_.data(),
                       b.buckets_.data() + b.count(), same);
@@ -250,5 +244,3 @@ class anchor_table {
 };
 
 }  // namespace synod::inline SYNOD_ABI::detail
-
-#include "synod/base/detail/restore_macros.inc"

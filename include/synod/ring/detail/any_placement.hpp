@@ -2,13 +2,11 @@
 // What functions need to take a placement and a `typed_ring` alike.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <cstdint>
 #include <type_traits>
 
-#include "synod/base/abi.hpp"
-#include "synod/hash/policy.hpp"
+#include "synod/base/detail/abi.hpp"
+#include "synod/hash/detail/policy.hpp"
 #include "synod/ring/detail/key_check.hpp"
 #include "synod/ring/placement.hpp"
 
@@ -49,5 +47,3 @@ template <class Key, class P>
 concept key_for = key_like<Key> || typed_placement<P>;
 
 }  // namespace synod::inline SYNOD_ABI::detail
-
-#include "synod/base/detail/restore_macros.inc"

@@ -10,11 +10,11 @@
 #include <span>
 #include <utility>
 
-#include "synod/base/abi.hpp"
 #include "synod/base/compiler.hpp"
-#include "synod/base/random.hpp"
-#include "synod/ring/bucket.hpp"
+#include "synod/base/detail/abi.hpp"
+#include "synod/base/detail/random.hpp"
 #include "synod/ring/detail/anchor_table.hpp"
+#include "synod/ring/detail/bucket.hpp"
 #include "synod/ring/detail/vector_path.hpp"
 #include "synod/ring/jump.hpp"
 #include "synod/ring/jump_back.hpp"

@@ -2,8 +2,6 @@
 // Selects the batched algorithm for each kind of placement.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <algorithm>
 #include <concepts>
 #include <cstddef>
@@ -12,9 +10,9 @@
 #include <span>
 #include <type_traits>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/base/detail/hook_probe.hpp"
-#include "synod/hash/policy.hpp"
+#include "synod/hash/detail/policy.hpp"
 #include "synod/ring/anchor.hpp"
 #include "synod/ring/detail/any_placement.hpp"
 #include "synod/ring/detail/batch_buckets.hpp"
@@ -186,5 +184,3 @@ struct batch_lookup {
 };
 
 }  // namespace synod::inline SYNOD_ABI::detail
-
-#include "synod/base/detail/restore_macros.inc"

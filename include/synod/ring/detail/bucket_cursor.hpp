@@ -6,9 +6,8 @@
 #include <cstdint>
 #include <span>
 
-#include "synod/base/abi.hpp"
-#include "synod/base/mutant.hpp"
-#include "synod/ring/bucket.hpp"
+#include "synod/base/detail/abi.hpp"
+#include "synod/ring/detail/bucket.hpp"
 #include "synod/ring/node.hpp"
 #include "synod/ring/point.hpp"
 
@@ -107,7 +106,7 @@ class bucket_cursor {
         ++chosen_count_;
         return;
       }
-      below = SYNOD_MUTANT(buckets_drawn_anew, chosen_[i], buckets_);
+      below = chosen_[i];
     }
   }
 

@@ -2,14 +2,12 @@
 // CRC-32 as the hash policy of a 32-bit layout.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <array>
 #include <cstdint>
 #include <string_view>
 
-#include "synod/base/abi.hpp"
-#include "synod/base/random.hpp"
+#include "synod/base/detail/abi.hpp"
+#include "synod/base/detail/random.hpp"
 
 namespace synod::inline SYNOD_ABI::detail {
 
@@ -39,5 +37,3 @@ struct crc32_hash {
 };
 
 }  // namespace synod::inline SYNOD_ABI::detail
-
-#include "synod/base/detail/restore_macros.inc"

@@ -5,14 +5,12 @@
 // last bit of about one result in 4,000. std::fma rounds once, so it is used there.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #if defined(__FLT_EVAL_METHOD__) && __FLT_EVAL_METHOD__ == 2
 #include <cmath>
 #include <type_traits>
 #endif
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 
 namespace synod::inline SYNOD_ABI::detail {
 
@@ -53,5 +51,3 @@ constexpr double ieee_quotient(double a, double b) noexcept { return a / b; }
 #endif
 
 }  // namespace synod::inline SYNOD_ABI::detail
-
-#include "synod/base/detail/restore_macros.inc"

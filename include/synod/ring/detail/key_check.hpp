@@ -7,8 +7,8 @@
 #include <cstddef>
 #include <type_traits>
 
-#include "synod/base/abi.hpp"
-#include "synod/hash/policy.hpp"
+#include "synod/base/detail/abi.hpp"
+#include "synod/hash/detail/policy.hpp"
 
 namespace synod::inline SYNOD_ABI::detail {
 

@@ -14,9 +14,8 @@
 #include <cstddef>
 #include <cstdint>
 
-#include "synod/base/abi.hpp"
 #include "synod/base/compiler.hpp"
-#include "synod/base/mutant.hpp"
+#include "synod/base/detail/abi.hpp"
 
 namespace synod::inline SYNOD_ABI::detail {
 
@@ -151,8 +150,7 @@ template <class Line>
 SYNOD_ALWAYS_INLINE constexpr std::uint32_t owner_in(Line const& line,
                                                      std::int16_t suffix) noexcept {
   unsigned const at = count_below(line, suffix);
-  bool const tied =
-      at < Line::room && SYNOD_MUTANT(ring_ignores_ties, line.suffixes[at] == suffix, false);
+  bool const tied = at < Line::room && line.suffixes[at] == suffix;
   if (at == Line::room || tied) [[unlikely]] {
     return not_in_line;
   }

@@ -2,13 +2,11 @@
 // Many hashes looked up at once: their lines are fetched ahead of their turn.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <cstddef>
 #include <cstdint>
 
-#include "synod/base/abi.hpp"
 #include "synod/base/compiler.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/ring/detail/line.hpp"
 
 namespace synod::inline SYNOD_ABI::detail {
@@ -37,5 +35,3 @@ bool owners_in(Line const* lines, unsigned bits, std::uint64_t const* hashes, st
 }
 
 }  // namespace synod::inline SYNOD_ABI::detail
-
-#include "synod/base/detail/restore_macros.inc"

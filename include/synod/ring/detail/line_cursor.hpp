@@ -2,13 +2,11 @@
 // The nodes that own what follows a hash, in the order of the ring.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <cstddef>
 #include <cstdint>
 
-#include "synod/base/abi.hpp"
 #include "synod/base/compiler.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/ring/detail/line.hpp"
 #include "synod/ring/detail/point_store.hpp"
 
@@ -85,5 +83,3 @@ class line_cursor {
 };
 
 }  // namespace synod::inline SYNOD_ABI::detail
-
-#include "synod/base/detail/restore_macros.inc"

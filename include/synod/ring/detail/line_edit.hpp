@@ -3,15 +3,12 @@
 // laid out again, merged with those that come.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <cstddef>
 #include <cstdint>
 #include <span>
 #include <utility>
 
-#include "synod/base/abi.hpp"
-#include "synod/base/mutant.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/ring/detail/line_table.hpp"
 #include "synod/ring/detail/point_layout.hpp"
 #include "synod/ring/detail/point_store.hpp"
@@ -87,8 +84,7 @@ class line_edit {
   void erase(ring_point gone, slot_numbers const& numbers) noexcept {
     std::size_t const b = store_.bucket_of(gone.point);
     std::uint32_t at = store_.lower_bound(b, gone.point);
-    while (SYNOD_MUTANT(ring_erases_by_place, table_.index_of(store_.slots()[at]) != gone.node,
-                        false)) {
+    while (table_.index_of(store_.slots()[at]) != gone.node) {
       ++at;
     }
     std::uint32_t const slot = store_.slots()[at];
@@ -102,7 +98,7 @@ class line_edit {
     std::size_t const b = store_.bucket_of(come.point);
     std::uint32_t const last = store_.bucket(b).last;
     std::uint32_t at = store_.lower_bound(b, come.point);
-    while (at < last && SYNOD_MUTANT(ring_inserts_first, table_.at(at) < come, false)) ++at;
+    while (at < last && table_.at(at) < come) ++at;
     std::uint32_t const from = store_.slots()[successor(b, at)];
     move_(table_.index_of(from), come.node, width(b, at, come.point));
     store_.insert(b, at, come.point, slot);
@@ -128,7 +124,7 @@ class line_edit {
       s = s == 0 ? store_.segments() - 1 : s - 1;
     } while (store_.segment(s).size() == 0);
     std::uint64_t const before = store_.points()[store_.segment(s).last - 1];
-    if (SYNOD_MUTANT(ring_share_without_wrap, !wraps, true)) return point - before;
+    if (!wraps) return point - before;
     return ring_share::whole().hashes - (before - point);
   }
 
@@ -137,7 +133,7 @@ class line_edit {
     std::uint32_t const first = lines_[b].owner(0);
     std::size_t const mask = store_.buckets() - 1;
     table_.fill(lines_, b, lines_[(b + 1) & mask].owner(0));
-    if (SYNOD_MUTANT(ring_keeps_stale_lines, lines_[b].owner(0) == first, true)) return;
+    if (lines_[b].owner(0) == first) return;
     do {
       b = (b - 1) & mask;
       table_.fill(lines_, b, lines_[(b + 1) & mask].owner(0));
@@ -208,5 +204,3 @@ inline bool merge_change(line_table const& from, line_change const& change,
 }
 
 }  // namespace synod::inline SYNOD_ABI::detail
-
-#include "synod/base/detail/restore_macros.inc"

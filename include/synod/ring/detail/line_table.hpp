@@ -3,16 +3,13 @@
 // one line.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <utility>
 
-#include "synod/base/abi.hpp"
 #include "synod/base/compiler.hpp"
-#include "synod/base/mutant.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/ring/detail/line.hpp"
 #include "synod/ring/detail/line_batch.hpp"
 #include "synod/ring/detail/line_cursor.hpp"
@@ -153,7 +150,7 @@ class line_table {
     std::size_t first = 0;
     while (store_.bucket(first).size() == 0) ++first;
     std::uint32_t const wraps = store_.slots()[store_.bucket(first).first];
-    std::uint32_t beyond = SYNOD_MUTANT(ring_without_wrap, wraps, slots_ - 1 - wraps);
+    std::uint32_t beyond = wraps;
     std::size_t empty = 0;
     crowded_ = false;
     for (std::size_t b = store_.buckets(); b-- > 0;) {
@@ -243,5 +240,3 @@ void add_shares(line_table const& points, Shares& shares) noexcept {
 }
 
 }  // namespace synod::inline SYNOD_ABI::detail
-
-#include "synod/base/detail/restore_macros.inc"

@@ -7,9 +7,9 @@
 #include <string_view>
 #include <utility>
 
-#include "synod/base/abi.hpp"
 #include "synod/base/compiler.hpp"
-#include "synod/hash/md5.hpp"
+#include "synod/base/detail/abi.hpp"
+#include "synod/hash/detail/md5.hpp"
 #include "synod/ring/detail/vector_path.hpp"
 
 namespace synod::inline SYNOD_ABI::detail {

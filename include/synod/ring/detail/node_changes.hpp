@@ -6,7 +6,7 @@
 #include <cstdint>
 #include <span>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/base/result.hpp"
 #include "synod/ring/detail/node_list.hpp"
 #include "synod/ring/detail/shared_array.hpp"

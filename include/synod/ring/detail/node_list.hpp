@@ -2,8 +2,6 @@
 // Nodes as they are given: whether they are what a placement takes, and their order by name.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <algorithm>
 #include <concepts>
 #include <cstddef>
@@ -13,8 +11,8 @@
 #include <type_traits>
 #include <utility>
 
-#include "synod/base/abi.hpp"
 #include "synod/base/compiler.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/base/named_error.hpp"
 #include "synod/base/result.hpp"
 #include "synod/ring/node.hpp"
@@ -219,5 +217,3 @@ constexpr named_error find_duplicate(std::span<basic_ring_node<Name> const> give
 }
 
 }  // namespace synod::inline SYNOD_ABI::detail
-
-#include "synod/base/detail/restore_macros.inc"

@@ -2,8 +2,6 @@
 // The nodes of a placement: checked, with names and zones of their own, and found by name.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
@@ -12,7 +10,7 @@
 #include <type_traits>
 #include <utility>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/base/result.hpp"
 #include "synod/ring/detail/node_list.hpp"
 #include "synod/ring/detail/shared_array.hpp"
@@ -211,5 +209,3 @@ class node_table {
 };
 
 }  // namespace synod::inline SYNOD_ABI::detail
-
-#include "synod/base/detail/restore_macros.inc"

@@ -6,7 +6,7 @@
 #include <cstddef>
 #include <cstdint>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/ring/detail/shared_array.hpp"
 #include "synod/ring/node.hpp"
 

@@ -8,7 +8,7 @@
 #include <type_traits>
 #include <utility>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/base/result.hpp"
 #include "synod/ring/detail/node_list.hpp"
 #include "synod/ring/detail/node_removal.hpp"

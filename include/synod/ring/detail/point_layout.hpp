@@ -2,14 +2,12 @@
 // How points come into their order: all at once by their top bits, or one after the other.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <utility>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/ring/detail/point_store.hpp"
 #include "synod/ring/detail/shared_array.hpp"
 #include "synod/ring/point.hpp"
@@ -171,5 +169,3 @@ class ordered_layout {
 };
 
 }  // namespace synod::inline SYNOD_ABI::detail
-
-#include "synod/base/detail/restore_macros.inc"

@@ -2,16 +2,14 @@
 // The whole points of a ring, in order, with room between them for more.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <algorithm>
 #include <bit>
 #include <cstddef>
 #include <cstdint>
 #include <span>
 
-#include "synod/base/abi.hpp"
 #include "synod/base/compiler.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/ring/detail/shared_array.hpp"
 #include "synod/ring/point.hpp"
 
@@ -214,5 +212,3 @@ class stored_points {
 };
 
 }  // namespace synod::inline SYNOD_ABI::detail
-
-#include "synod/base/detail/restore_macros.inc"

@@ -2,16 +2,14 @@
 // An immutable value that threads read and replace.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <atomic>
 #include <cstddef>
 #include <memory>
 #include <mutex>
 #include <source_location>
 
-#include "synod/base/abi.hpp"
-#include "synod/base/contract.hpp"
+#include "synod/base/detail/abi.hpp"
+#include "synod/base/detail/contract.hpp"
 
 namespace synod::inline SYNOD_ABI {
 namespace detail {
@@ -76,5 +74,3 @@ class published {
 
 }  // namespace detail
 }  // namespace synod::inline SYNOD_ABI
-
-#include "synod/base/detail/restore_macros.inc"

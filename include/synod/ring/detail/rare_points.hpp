@@ -7,7 +7,7 @@
 #include <span>
 #include <utility>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/ring/detail/shared_array.hpp"
 #include "synod/ring/detail/zone_map.hpp"
 #include "synod/ring/node.hpp"

@@ -4,7 +4,7 @@
 
 #include <span>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/base/result.hpp"
 #include "synod/ring/detail/node_changes.hpp"
 #include "synod/ring/node.hpp"

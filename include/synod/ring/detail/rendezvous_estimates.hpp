@@ -6,8 +6,8 @@
 #include <cstdint>
 #include <type_traits>
 
-#include "synod/base/abi.hpp"
 #include "synod/base/compiler.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/ring/detail/vector_path.hpp"
 
 namespace synod::inline SYNOD_ABI::detail {

@@ -2,8 +2,6 @@
 // Who scores best for a hash: the arithmetic of rendezvous hashing.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
@@ -11,10 +9,9 @@
 #include <limits>
 #include <span>
 
-#include "synod/base/abi.hpp"
 #include "synod/base/compiler.hpp"
-#include "synod/base/mutant.hpp"
-#include "synod/base/random.hpp"
+#include "synod/base/detail/abi.hpp"
+#include "synod/base/detail/random.hpp"
 #include "synod/ring/detail/ieee_double.hpp"
 #include "synod/ring/detail/negative_log.hpp"
 #include "synod/ring/detail/rendezvous_estimates.hpp"
@@ -153,7 +150,7 @@ struct rendezvous_nodes : rendezvous_estimates {
       is_certain = double{SYNOD_BIT_CAST(float, lowest.second)} * (1 - x) > upper &&
                    inverse_weights[node] < max_inverse_weight;
     }
-    if (SYNOD_MUTANT(rendezvous_trusts_estimates, is_certain, true)) [[likely]]
+    if (is_certain) [[likely]]
       return node;
     return nearest_listed(hash);
   }
@@ -168,18 +165,18 @@ struct rendezvous_nodes : rendezvous_estimates {
   std::uint32_t next_listed(std::uint64_t hash, rendezvous_distance const* last,
                             rendezvous_distance* out, std::uint32_t most) const noexcept {
     if (unit == 0 || count < 2 * expected_near) return 0;
-    shortlist near{*this, hash, last, {}, out, most};
+    shortlist closest{*this, hash, last, {}, out, most};
     std::int32_t limit = 0;
     if (per_weight == nullptr) {
       std::uint64_t const bound =
           static_cast<std::uint64_t>(reach) + (last != nullptr ? last->plain >> 22 : 0);
       if (2 * bound + error > UINT32_MAX) return 0;
-      near.limit = {0, bound << 22, 0};
+      closest.limit = {0, bound << 22, 0};
       limit = static_cast<std::int32_t>(static_cast<std::uint32_t>(2 * bound + bias));
     } else {
       double const bound = reach + (last != nullptr ? last->weighted / unit : 0);
       if (!(bound < 0x1p122)) return 0;  // beyond every estimate
-      near.limit = {bound * unit, 0, 0};
+      closest.limit = {bound * unit, 0, 0};
       limit = SYNOD_BIT_CAST(std::int32_t, static_cast<float>(bound * (1 + 0x1p-16)));
     }
     run_kernel([&](auto isa) {
@@ -189,10 +186,10 @@ struct rendezvous_nodes : rendezvous_estimates {
             per_weight == nullptr
                 ? list_nodes<false>(isa, *this, begin_mix(hash), first, limit, listed)
                 : list_nodes<true>(isa, *this, begin_mix(hash), first, limit, listed);
-        for (std::uint32_t i = 0; i < size; ++i) near.offer(listed[i]);
+        for (std::uint32_t i = 0; i < size; ++i) closest.offer(listed[i]);
       }
     });
-    return near.size;
+    return closest.size;
   }
 
   /// `mix64(hash ^ name's hash)` but for its last step, which leaves the upper 31 bits as they are.
@@ -210,7 +207,7 @@ struct rendezvous_nodes : rendezvous_estimates {
     std::uint64_t best = ~std::uint64_t{0};
     std::uint32_t at = 0;
     auto const take_nearer = [&](std::uint64_t here, std::uint32_t i) {
-      bool const nearer = SYNOD_MUTANT(rendezvous_tie_by_position, here < best, here <= best);
+      bool const nearer = here < best;
       best = nearer ? here : best;
       at = nearer ? i : at;
     };
@@ -259,10 +256,10 @@ inline double weighted_reach(rendezvous_nodes const& nodes) noexcept {
   float reach = 1;
   for (float const factor : {0x1p64F, 0x1p32F, 0x1p16F, 0x1p8F, 0x1p4F, 4.0F, 2.0F, 1.4F, 1.2F}) {
     float const further = reach * factor * 0x1p-31F;
-    float near = 0;
+    float nearby = 0;
     for (std::uint32_t i = 0; i < nodes.count; ++i)
-      near += further / (further + nodes.inverse_weights[i]);
-    if (double{near} < rendezvous_nodes::expected_near && reach < 0x1p120F / factor)
+      nearby += further / (further + nodes.inverse_weights[i]);
+    if (double{nearby} < rendezvous_nodes::expected_near && reach < 0x1p120F / factor)
       reach *= factor;
   }
   return double{reach};
@@ -326,5 +323,3 @@ class rendezvous_cursor {
 };
 
 }  // namespace synod::inline SYNOD_ABI::detail
-
-#include "synod/base/detail/restore_macros.inc"

@@ -6,8 +6,6 @@
 //   zone; the number of state words, and these (ring_state.hpp); a fingerprint of the algorithm.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <bit>
 #include <concepts>
 #include <cstddef>
@@ -17,7 +15,7 @@
 #include <utility>
 #include <vector>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/base/result.hpp"
 #include "synod/reflect/frame_bytes.hpp"
 #include "synod/ring/node.hpp"
@@ -116,5 +114,3 @@ result<ring_record<Name>> parse_ring(std::span<std::byte const> bytes) {
 }
 
 }  // namespace synod::inline SYNOD_ABI::detail
-
-#include "synod/base/detail/restore_macros.inc"

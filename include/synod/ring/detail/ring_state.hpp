@@ -9,8 +9,6 @@
 // | anchor             | capacity; buckets that have been used; removed ones, in order |
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <algorithm>
 #include <concepts>
 #include <cstddef>
@@ -19,8 +17,8 @@
 #include <utility>
 #include <vector>
 
-#include "synod/base/abi.hpp"
-#include "synod/base/random.hpp"
+#include "synod/base/detail/abi.hpp"
+#include "synod/base/detail/random.hpp"
 #include "synod/base/result.hpp"
 #include "synod/ring/anchor.hpp"
 #include "synod/ring/detail/ring_record.hpp"
@@ -174,5 +172,3 @@ struct ring_state {
 };
 
 }  // namespace synod::inline SYNOD_ABI::detail
-
-#include "synod/base/detail/restore_macros.inc"

@@ -2,14 +2,12 @@
 // A `shared_ptr<void>` that reports a lack of memory instead of throwing.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <cstddef>
 #include <new>
 #include <utility>
 
-#include "synod/base/abi.hpp"
 #include "synod/base/compiler.hpp"
+#include "synod/base/detail/abi.hpp"
 
 namespace synod::inline SYNOD_ABI::detail {
 
@@ -56,5 +54,3 @@ class shared_object {
 };
 
 }  // namespace synod::inline SYNOD_ABI::detail
-
-#include "synod/base/detail/restore_macros.inc"

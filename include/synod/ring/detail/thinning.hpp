@@ -6,10 +6,9 @@
 #include <cstddef>
 #include <cstdint>
 
-#include "synod/base/abi.hpp"
 #include "synod/base/compiler.hpp"
-#include "synod/base/mutant.hpp"
-#include "synod/base/random.hpp"
+#include "synod/base/detail/abi.hpp"
+#include "synod/base/detail/random.hpp"
 #include "synod/ring/detail/flat_points.hpp"
 #include "synod/ring/detail/shared_array.hpp"
 #include "synod/ring/detail/vector_path.hpp"

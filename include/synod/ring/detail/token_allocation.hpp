@@ -3,15 +3,12 @@
 // that leaves gives, and to whom.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
 
-#include "synod/base/abi.hpp"
 #include "synod/base/compiler.hpp"
-#include "synod/base/mutant.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/ring/detail/shared_array.hpp"
 #include "synod/ring/detail/token_shares.hpp"
 #include "synod/ring/interval.hpp"
@@ -164,9 +161,7 @@ class token_allocation {
       excess -= length;
       std::uint32_t const next = tokens_[tokens_[token].next].node;
       bool const falls = next != node && has_room(next, length, excess, lacking);
-      std::uint32_t const to = SYNOD_MUTANT(tokens_fall_to_successors, falls, next != node)
-                                   ? next
-                                   : taker_of(token, length, node);
+      std::uint32_t const to = falls ? next : taker_of(token, length, node);
       tokens_[token].node = to;
       if (lacking > 0) lacking -= std::min(shares_.lack_of(to), length);
       shares_[to].owned += length;
@@ -300,5 +295,3 @@ class token_allocation {
 };
 
 }  // namespace synod::inline SYNOD_ABI::detail
-
-#include "synod/base/detail/restore_macros.inc"

@@ -2,13 +2,11 @@
 // How far apart the tokens of founding nodes lie.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/ring/detail/shared_array.hpp"
 #include "synod/ring/interval.hpp"
 #include "synod/ring/point.hpp"
@@ -48,5 +46,3 @@ inline void found_arcs(std::uint32_t quota, ring_share::count part, ring_point* 
 }
 
 }  // namespace synod::inline SYNOD_ABI::detail
-
-#include "synod/base/detail/restore_macros.inc"

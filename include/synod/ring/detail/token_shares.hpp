@@ -2,14 +2,12 @@
 // What the nodes of a token ring own while it changes, and who gives or takes next.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <algorithm>
 #include <bit>
 #include <cstddef>
 #include <cstdint>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/ring/detail/node_tournament.hpp"
 #include "synod/ring/detail/shared_array.hpp"
 #include "synod/ring/interval.hpp"
@@ -197,5 +195,3 @@ class token_shares {
 };
 
 }  // namespace synod::inline SYNOD_ABI::detail
-
-#include "synod/base/detail/restore_macros.inc"

@@ -6,8 +6,8 @@
 #include <cstdint>
 #include <utility>
 
-#include "synod/base/abi.hpp"
 #include "synod/base/compiler.hpp"
+#include "synod/base/detail/abi.hpp"
 
 #define SYNOD_KERNELS "synod/ring/detail/lanes.inc"
 #include "synod/ring/detail/each_path.inc"
@@ -18,20 +18,17 @@ namespace synod::inline SYNOD_ABI::detail {
 enum class vector_path : std::uint8_t { scalar = 1, neon = 4, avx2 = 8, avx512 = 16 };
 inline constexpr std::uint32_t max_lanes = 16;
 
-/// Tests lower this to force a path.
-inline constinit vector_path widest_vector_path = vector_path::avx512;
-
 inline vector_path current_vector_path() noexcept {
 #if defined(SYNOD_X86)
   // VBMI2 implies the subsets that we use, and excludes the CPUs that AVX-512 slows down.
-  if (SYNOD_X86_SUPPORTS("avx512vbmi2") != 0 && widest_vector_path >= vector_path::avx512)
-    return vector_path::avx512;
-  if (SYNOD_X86_SUPPORTS("avx2") != 0 && widest_vector_path >= vector_path::avx2)
-    return vector_path::avx2;
-#elif defined(SYNOD_NEON)
-  if (widest_vector_path >= vector_path::neon) return vector_path::neon;
-#endif
+  if (SYNOD_X86_SUPPORTS("avx512vbmi2") != 0) return vector_path::avx512;
+  if (SYNOD_X86_SUPPORTS("avx2") != 0) return vector_path::avx2;
   return vector_path::scalar;
+#elif defined(SYNOD_NEON)
+  return vector_path::neon;
+#else
+  return vector_path::scalar;
+#endif
 }
 
 /// Calls `run(isa)`, where the argument leads to the current path's kernels by argument-dependent

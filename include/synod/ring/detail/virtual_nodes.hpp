@@ -4,9 +4,9 @@
 
 #include <cstdint>
 
-#include "synod/base/abi.hpp"
-#include "synod/base/random.hpp"
-#include "synod/hash/policy.hpp"
+#include "synod/base/detail/abi.hpp"
+#include "synod/base/detail/random.hpp"
+#include "synod/hash/detail/policy.hpp"
 #include "synod/ring/node.hpp"
 
 namespace synod::inline SYNOD_ABI::detail {
@@ -18,7 +18,7 @@ constexpr std::uint64_t drawn_from(std::uint64_t hash, std::uint64_t i) noexcept
 
 /// `points[i]` is virtual node i of a node: output i of SplitMix64 seeded with the hash of its
 /// name. Not the name's hash under seed i: hashes may mix a seed so weakly into short inputs that
-/// nodes share their points (docs/ring-implementation.md).
+/// nodes share their points (docs/internals.md).
 template <class Hash, class Name>
 class virtual_nodes {
  public:
@@ -30,21 +30,6 @@ class virtual_nodes {
 
  private:
   std::uint64_t hash_;
-};
-
-/// A policy for tests places them itself: `Hash::virtual_nodes::hash(name, i)`.
-template <class Hash, class Name>
-  requires hash_policy<typename Hash::virtual_nodes>
-class virtual_nodes<Hash, Name> {
- public:
-  constexpr explicit virtual_nodes(Name name) noexcept : name_(name) {}
-
-  constexpr std::uint64_t operator[](std::uint64_t i) const noexcept {
-    return hash_name<typename Hash::virtual_nodes>(name_, i);
-  }
-
- private:
-  Name name_;
 };
 
 }  // namespace synod::inline SYNOD_ABI::detail

@@ -2,8 +2,7 @@
 // What `admin` needs from each kind of service.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
+#include <algorithm>
 #include <chrono>
 #include <cstdint>
 #include <optional>
@@ -12,11 +11,11 @@
 #include <thread>
 #include <vector>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
+#include "synod/base/detail/time.hpp"
 #include "synod/base/reply.hpp"
-#include "synod/base/time.hpp"
-#include "synod/service/limits.hpp"
-#include "synod/shard/service_status.hpp"
+#include "synod/service/detail/limits.hpp"
+#include "synod/shard/detail/service_status.hpp"
 
 namespace synod::inline SYNOD_ABI::runtime {
 
@@ -35,6 +34,8 @@ class admin_backend {
   virtual std::uint64_t backup(std::string const& path) = 0;
   virtual std::uint64_t final_backup(std::string const& path) = 0;
   virtual reply<void> unseal() = 0;
+  /// Has no effect unless an upgrade is held.
+  virtual call_status request_finalization() = 0;
 };
 
 /// Repeats `step` until it returns a status. Returns `otherwise` once the time is up.
@@ -47,6 +48,30 @@ call_status poll(duration timeout, call_status otherwise, auto const& step) {
   return otherwise;
 }
 
-}  // namespace synod::inline SYNOD_ABI::runtime
+inline call_status finalize_upgrade_of(admin_backend& service, duration timeout) {
+  bool has_asked = false;
+  std::uint32_t held_version = 0;
+  call_status const found =
+      poll(timeout, call_status::timed_out, [&]() -> std::optional<call_status> {
+        auto const now = service.status();
+        if (!now || now->is_stale) return std::nullopt;
+        upgrade_status const& upgrade = now->upgrade;
+        if (upgrade.phase == upgrade_phase::none || (has_asked && upgrade.version > held_version))
+          return call_status::done;
+        if (upgrade.phase == upgrade_phase::rolling) {
+          auto const newer = std::ranges::count(upgrade.nodes, true, &node_program::is_newer);
+          if (newer >= std::ssize(now->members)) return std::nullopt;  // it is coming into force
+          return call_status::not_understood;
+        }
+        held_version = upgrade.version;
+        bool const are_all_up = std::ranges::all_of(now->members, &member_status::is_connected);
+        if (now->sharded && !are_all_up && !has_asked) return call_status::too_few_nodes;
+        call_status const sent = service.request_finalization();
+        if (sent == call_status::permission_denied) return sent;
+        has_asked = true;
+        return std::nullopt;
+      });
+  return found == call_status::timed_out && has_asked ? call_status::unknown : found;
+}
 
-#include "synod/base/detail/restore_macros.inc"
+}  // namespace synod::inline SYNOD_ABI::runtime

@@ -3,8 +3,6 @@
 // handler, which is 30 to 100 functions for each lambda.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/ip/tcp.hpp>
 #include <boost/asio/post.hpp>
@@ -15,7 +13,7 @@
 #include <type_traits>
 #include <utility>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 
 namespace synod::inline SYNOD_ABI::runtime {
 
@@ -75,5 +73,3 @@ void wait_on(boost::asio::steady_timer& timer, any_handler then) {
 }
 
 }  // namespace synod::inline SYNOD_ABI::runtime
-
-#include "synod/base/detail/restore_macros.inc"

@@ -2,8 +2,6 @@
 // Hashes a large state off the loop: its frozen view in a thread, or else in a child process.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <sys/socket.h>
 #include <unistd.h>
 
@@ -18,7 +16,7 @@
 
 #include "synod/adapters/detail/posix.hpp"
 #include "synod/adapters/detail/resource_usage.hpp"
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/replica/frozen_snapshot.hpp"
 #include "synod/runtime/asio/background_worker.hpp"
 #include "synod/runtime/node/snapshot_worker.hpp"
@@ -149,5 +147,3 @@ class background_hasher final : public state_hasher<State> {
 };
 
 }  // namespace synod::inline SYNOD_ABI::runtime
-
-#include "synod/base/detail/restore_macros.inc"

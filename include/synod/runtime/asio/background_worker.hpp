@@ -2,8 +2,6 @@
 // Runs a job off the loop, at low priority: in a thread or in a child process.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <sys/socket.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -18,7 +16,7 @@
 #include <utility>
 
 #include "synod/adapters/detail/posix.hpp"
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/runtime/asio/blocked_signals.hpp"
 
 namespace synod::inline SYNOD_ABI::runtime {
@@ -48,8 +46,7 @@ inline bool send_all(int to, std::span<std::byte const> rest) noexcept {
 class background_worker {
  public:
   /// A child deadlocks if it needs a lock that another thread held during the `fork`.
-  /// Only tests change this.
-  static inline std::chrono::minutes child_timeout{30};
+  static constexpr std::chrono::minutes child_timeout{30};
 
   background_worker() = default;
   background_worker(background_worker const&) = delete;
@@ -113,5 +110,3 @@ class background_worker {
 };
 
 }  // namespace synod::inline SYNOD_ABI::runtime
-
-#include "synod/base/detail/restore_macros.inc"

@@ -2,8 +2,6 @@
 // Serves a backup to a remote administrator from a temporary file.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <fcntl.h>
 #include <sys/stat.h>
 #include <unistd.h>
@@ -18,13 +16,13 @@
 #include <utility>
 #include <vector>
 
-#include "synod/adapters/files/posix_files.hpp"
-#include "synod/adapters/random_bits.hpp"
-#include "synod/base/abi.hpp"
+#include "synod/adapters/detail/random_bits.hpp"
+#include "synod/adapters/files/detail/posix_files.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/runtime/node/admin_calls.hpp"
 #include "synod/runtime/plain/service_node.hpp"
 #include "synod/service/detail/scheduler.hpp"
-#include "synod/service/service_options.hpp"
+#include "synod/service/detail/service_options.hpp"
 
 namespace synod::inline SYNOD_ABI::runtime {
 
@@ -100,5 +98,3 @@ class backup_download {
 };
 
 }  // namespace synod::inline SYNOD_ABI::runtime
-
-#include "synod/base/detail/restore_macros.inc"

@@ -2,8 +2,6 @@
 // Takes a backup: the loop reads the log, and another thread writes and verifies the file.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <atomic>
 #include <boost/asio/io_context.hpp>
 #include <chrono>
@@ -16,8 +14,8 @@
 #include <utility>
 
 #include "synod/adapters/detail/backup_file.hpp"
-#include "synod/base/abi.hpp"
 #include "synod/base/chrono.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/runtime/asio/backup_download.hpp"
 #include "synod/runtime/asio/loop_bridge.hpp"
 #include "synod/runtime/node/disk_state.hpp"
@@ -209,5 +207,3 @@ class backup_runner final : public backup_taker {
 };
 
 }  // namespace synod::inline SYNOD_ABI::runtime
-
-#include "synod/base/detail/restore_macros.inc"

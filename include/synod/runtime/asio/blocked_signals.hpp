@@ -2,15 +2,13 @@
 // Scoped signal masks. The library never changes the application's signal handlers.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <pthread.h>
 
 #include <csignal>
 #include <ctime>
 #include <initializer_list>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 
 namespace synod::inline SYNOD_ABI::runtime {
 
@@ -61,5 +59,3 @@ class discarded_sigpipe {
 };
 
 }  // namespace synod::inline SYNOD_ABI::runtime
-
-#include "synod/base/detail/restore_macros.inc"

@@ -2,15 +2,15 @@
 // Reloads a node's certificates, and tells when they have expired.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <cstdint>
 #include <ctime>
+#include <string>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/runtime/node/alarm_queue.hpp"
 #include "synod/runtime/node/node.hpp"
-#include "synod/wire/encryption.hpp"
+#include "synod/service/detail/metrics_writer.hpp"
+#include "synod/wire/detail/encryption.hpp"
 
 namespace synod::inline SYNOD_ABI::runtime {
 
@@ -40,6 +40,18 @@ class certificate_watch final : public certificate_source {
   alarm_queue::alarm alarm_{alarms_, [this] { start(); }};
 };
 
-}  // namespace synod::inline SYNOD_ABI::runtime
+/// Empty without TLS.
+inline std::string tls_metrics(adapters::encryption const* tls) {
+  detail::metrics_writer out;
+  if (tls != nullptr) {
+    out.add("certificates_last_reload_successful",
+            "0 while the TLS files are unusable and the previous ones apply.",
+            tls->is_outdated() ? 0U : 1U);
+    if (std::uint64_t const at = tls->authority_expires_at(); at != 0)
+      out.add("authority_expiry_timestamp_seconds",
+              "Next expiry among the trusted authorities, in Unix time.", at);
+  }
+  return out.take();
+}
 
-#include "synod/base/detail/restore_macros.inc"
+}  // namespace synod::inline SYNOD_ABI::runtime

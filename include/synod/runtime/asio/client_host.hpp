@@ -2,15 +2,13 @@
 // Runs a `plain_client` on an Asio loop.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <boost/asio/io_context.hpp>
 #include <memory>
 #include <span>
 #include <utility>
 
-#include "synod/adapters/random_bits.hpp"
-#include "synod/base/abi.hpp"
+#include "synod/adapters/detail/random_bits.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/runtime/asio/node_runner.hpp"
 #include "synod/runtime/asio/start_client.hpp"
 #include "synod/runtime/node/checked_options.hpp"
@@ -54,5 +52,3 @@ started_host<adapters::call_host> start_client(boost::asio::io_context& loop,
 }
 
 }  // namespace synod::inline SYNOD_ABI::runtime
-
-#include "synod/base/detail/restore_macros.inc"

@@ -2,8 +2,6 @@
 // The thread, loop and timers of a client of another engine.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <boost/asio/executor_work_guard.hpp>
 #include <boost/asio/io_context.hpp>
 #include <functional>
@@ -12,8 +10,8 @@
 #include <thread>
 #include <utility>
 
-#include "synod/base/abi.hpp"
-#include "synod/base/contract.hpp"
+#include "synod/base/detail/abi.hpp"
+#include "synod/base/detail/contract.hpp"
 #include "synod/runtime/asio/any_handler.hpp"
 #include "synod/runtime/asio/blocked_signals.hpp"
 #include "synod/runtime/asio/loop_scheduler.hpp"
@@ -74,5 +72,3 @@ class client_loop {
 };
 
 }  // namespace synod::inline SYNOD_ABI::runtime
-
-#include "synod/base/detail/restore_macros.inc"

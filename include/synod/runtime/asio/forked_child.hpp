@@ -2,8 +2,6 @@
 // A child process that runs jobs on the memory that it inherited, and sends back their results.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <sys/socket.h>
 #include <unistd.h>
 
@@ -23,7 +21,7 @@
 #include <vector>
 
 #include "synod/adapters/detail/posix.hpp"
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/runtime/asio/background_worker.hpp"
 #include "synod/runtime/shard/base/frozen_states.hpp"
 
@@ -140,5 +138,3 @@ class forked_child final : public sharding::forked_process {
 };
 
 }  // namespace synod::inline SYNOD_ABI::runtime
-
-#include "synod/base/detail/restore_macros.inc"

@@ -2,8 +2,6 @@
 // One `handshake_queue` for all client ports of a loop. Peers do not wait in it.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <chrono>
 #include <cstddef>
 #include <functional>
@@ -16,8 +14,8 @@
 #include <poll.h>
 #include <sys/socket.h>
 
-#include "synod/base/abi.hpp"
 #include "synod/base/chrono.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/runtime/asio/any_handler.hpp"
 #include "synod/runtime/wire/handshake_queue.hpp"
 
@@ -96,5 +94,3 @@ class handshake_turn {
 };
 
 }  // namespace synod::inline SYNOD_ABI::runtime
-
-#include "synod/base/detail/restore_macros.inc"

@@ -2,8 +2,6 @@
 // Runs a `loop_host` in the caller's loop, or in a thread of its own.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <boost/asio/executor_work_guard.hpp>
 #include <boost/asio/io_context.hpp>
 #include <memory>
@@ -11,8 +9,8 @@
 #include <source_location>
 #include <thread>
 
-#include "synod/base/abi.hpp"
-#include "synod/base/contract.hpp"
+#include "synod/base/detail/abi.hpp"
+#include "synod/base/detail/contract.hpp"
 #include "synod/base/detail/linkage.hpp"
 #include "synod/runtime/asio/loop_host.hpp"
 
@@ -62,5 +60,3 @@ class host_runner {
 #if !defined(SYNOD_SEPARATE_COMPILATION)
 #include "synod/runtime/asio/host_runner.ipp"
 #endif
-
-#include "synod/base/detail/restore_macros.inc"

@@ -2,8 +2,6 @@
 // Lets another thread run steps on a node's loop, until the node stops.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <boost/asio/io_context.hpp>
 #include <condition_variable>
 #include <exception>
@@ -12,7 +10,7 @@
 #include <mutex>
 #include <utility>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/runtime/asio/any_handler.hpp"
 
 namespace synod::inline SYNOD_ABI::runtime {
@@ -68,5 +66,3 @@ class loop_bridge {
 };
 
 }  // namespace synod::inline SYNOD_ABI::runtime
-
-#include "synod/base/detail/restore_macros.inc"

@@ -2,8 +2,6 @@
 // What every node and client has on an Asio loop: timers, events, failure and stopping.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <boost/asio/io_context.hpp>
 #include <functional>
 #include <memory>
@@ -12,7 +10,7 @@
 #include <string_view>
 #include <utility>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/base/detail/linkage.hpp"
 #include "synod/runtime/asio/any_handler.hpp"
 #include "synod/runtime/asio/loop_scheduler.hpp"
@@ -87,5 +85,3 @@ class loop_host : public std::enable_shared_from_this<loop_host> {
 #if !defined(SYNOD_SEPARATE_COMPILATION)
 #include "synod/runtime/asio/loop_host.ipp"
 #endif
-
-#include "synod/base/detail/restore_macros.inc"

@@ -2,7 +2,7 @@
 // The definitions of runtime/asio/loop_host.hpp.
 #pragma once
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/runtime/asio/blocked_signals.hpp"
 #include "synod/runtime/asio/loop_host.hpp"
 #include "synod/runtime/wire/single_line.hpp"

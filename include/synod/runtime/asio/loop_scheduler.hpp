@@ -2,16 +2,14 @@
 // A `scheduler` on an Asio loop and the lease clock.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/steady_timer.hpp>
 #include <chrono>
 #include <memory>
 
 #include "synod/adapters/detail/lease_clock.hpp"
-#include "synod/base/abi.hpp"
 #include "synod/base/chrono.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/base/detail/linkage.hpp"
 #include "synod/runtime/asio/any_handler.hpp"
 #include "synod/service/detail/scheduler.hpp"
@@ -47,5 +45,3 @@ class loop_scheduler final : public synod::detail::scheduler,
 #if !defined(SYNOD_SEPARATE_COMPILATION)
 #include "synod/runtime/asio/loop_scheduler.ipp"
 #endif
-
-#include "synod/base/detail/restore_macros.inc"

@@ -2,8 +2,6 @@
 // The definitions of runtime/asio/loop_scheduler.hpp.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <unistd.h>
 
 #include <array>
@@ -56,5 +54,3 @@ SYNOD_INLINE void loop_scheduler::arm() {
 }
 
 }  // namespace synod::inline SYNOD_ABI::runtime
-
-#include "synod/base/detail/restore_macros.inc"

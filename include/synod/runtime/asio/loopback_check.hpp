@@ -2,21 +2,19 @@
 // Keeps a listener without authentication off the network, unless that is declared trusted.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <algorithm>
 #include <boost/asio/io_context.hpp>
 #include <string>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/runtime/asio/name_lookup.hpp"
-#include "synod/wire/peer_address.hpp"
+#include "synod/wire/detail/peer_address.hpp"
 
 namespace synod::inline SYNOD_ABI::runtime {
 
 /// Blocks while it resolves the host. One that cannot be resolved cannot be bound either.
-inline bool is_loopback(boost::asio::io_context& loop, adapters::peer_address const& at) {
-  auto const found = boost::asio::use_service<lookup_service>(loop).look_up(at.host, at.port);
+inline bool is_loopback(adapters::peer_address const& at) {
+  auto const found = look_up_now(at.host, at.port);
   return std::all_of(found.endpoints.begin(), found.endpoints.end(), [](auto const& each) {
     namespace ip = boost::asio::ip;
     ip::address const address = each.address();
@@ -35,5 +33,3 @@ inline std::string open_listener_text(adapters::peer_address const& at,
 }
 
 }  // namespace synod::inline SYNOD_ABI::runtime
-
-#include "synod/base/detail/restore_macros.inc"

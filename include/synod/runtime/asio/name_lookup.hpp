@@ -3,8 +3,6 @@
 // of an io_context in one thread, and the io_context's destructor joins it.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <netdb.h>
 
 #include <algorithm>
@@ -25,7 +23,7 @@
 #include <utility>
 #include <vector>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/runtime/asio/any_handler.hpp"
 #include "synod/runtime/asio/blocked_signals.hpp"
 #include "synod/runtime/asio/sockets.hpp"
@@ -96,9 +94,6 @@ class lookup_service final : public boost::asio::io_context::service {
 
   explicit lookup_service(boost::asio::io_context& loop) : service(loop) { mailbox_->loop = &loop; }
 
-  /// Tests replace the name service here.
-  std::function<lookup_result(std::string const&, std::uint16_t)> look_up = &look_up_now;
-
   void start(std::string const& host, std::uint16_t port,
              std::shared_ptr<lookup_request> const& request) {
     query const name{host, port};
@@ -130,8 +125,8 @@ class lookup_service final : public boost::asio::io_context::service {
   void spawn(query const& name) {
     blocked_signals const inherited;
     try {
-      std::thread([this, name, to = mailbox_, resolve = look_up] {
-        std::function<void()> done = [this, name, found = resolve(name.first, name.second)] {
+      std::thread([this, name, to = mailbox_] {
+        std::function<void()> done = [this, name, found = look_up_now(name.first, name.second)] {
           deliver(name, found);
         };
         std::lock_guard const lock(to->mutex);
@@ -196,5 +191,3 @@ class name_lookup {
 };
 
 }  // namespace synod::inline SYNOD_ABI::runtime
-
-#include "synod/base/detail/restore_macros.inc"

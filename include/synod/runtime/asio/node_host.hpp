@@ -2,8 +2,6 @@
 // Runs a plain or a sharded `node` on an Asio loop, with TLS and the status pages.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <atomic>
 #include <boost/asio/io_context.hpp>
 #include <cstdint>
@@ -14,7 +12,7 @@
 #include <string_view>
 #include <utility>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/runtime/asio/certificate_watch.hpp"
 #include "synod/runtime/asio/heap_trimmer.hpp"
 #include "synod/runtime/asio/loop_host.hpp"
@@ -27,7 +25,7 @@
 #include "synod/runtime/node/node.hpp"
 #include "synod/runtime/node/node_reports.hpp"
 #include "synod/runtime/node/status_text.hpp"
-#include "synod/wire/encryption.hpp"
+#include "synod/wire/detail/encryption.hpp"
 
 namespace synod::inline SYNOD_ABI::runtime {
 
@@ -98,13 +96,14 @@ class node_host final : public loop_host {
       return page_of(for_anyone(node_->status()), options_.cluster, options_.id, node_->unready());
     };
     pages_ = std::make_shared<adapters::status_pages>(
-        loop_, adapters::status_pages::host{
-                   .metrics = [this] { return prometheus_text() + own_metrics(); },
-                   .unready = [this] { return node_->unready(); },
-                   .page = page,
-                   .warn = tls_events()});
+        loop_,
+        adapters::status_pages::host{
+            .metrics = [this] { return prometheus_text() + runtime::tls_metrics(tls_.get()); },
+            .unready = [this] { return node_->unready(); },
+            .page = page,
+            .warn = tls_events()});
     adapters::peer_address const at = read_address("status", options_.status);
-    if (!options_.trusts_network && !hides_names() && is_loopback(loop_, at))
+    if (!options_.trusts_network && !hides_names() && is_loopback(at))
       pages_->require_host(at.host);
     if (auto const why = pages_->listen(at)) refuse("status", *why, failure_kind::address);
   }
@@ -196,17 +195,8 @@ class node_host final : public loop_host {
     };
   }
   void require_protection(char const* option, adapters::peer_address const& at) const {
-    if (!tls_ && !options_.trusts_network && !is_loopback(loop_, at))
+    if (!tls_ && !options_.trusts_network && !is_loopback(at))
       refuse(option, open_listener_text(at, "`tls`"));
-  }
-  std::string own_metrics() const {
-    metrics_writer out;
-    if (tls_) {
-      out.add("certificates_last_reload_successful",
-              "0 while the TLS files are unusable and the previous ones apply.",
-              tls_->is_outdated() ? 0U : 1U);
-    }
-    return out.take();
   }
   /// What the status port may show of it.
   status_report for_anyone(status_report all) const {
@@ -233,5 +223,3 @@ class node_host final : public loop_host {
 };
 
 }  // namespace synod::inline SYNOD_ABI::runtime
-
-#include "synod/base/detail/restore_macros.inc"

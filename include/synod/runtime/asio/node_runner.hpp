@@ -2,8 +2,6 @@
 // Drives a `alarm_queue` with an Asio loop, the steady clock and TCP.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/steady_timer.hpp>
 #include <chrono>
@@ -13,9 +11,9 @@
 #include <utility>
 
 #include "synod/adapters/detail/lease_clock.hpp"
-#include "synod/adapters/random_bits.hpp"
-#include "synod/base/abi.hpp"
+#include "synod/adapters/detail/random_bits.hpp"
 #include "synod/base/chrono.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/runtime/asio/any_handler.hpp"
 #include "synod/runtime/asio/tcp_network.hpp"
 #include "synod/runtime/node/alarm_queue.hpp"
@@ -78,5 +76,3 @@ class node_runner final : public node_driver, public std::enable_shared_from_thi
 };
 
 }  // namespace synod::inline SYNOD_ABI::runtime
-
-#include "synod/base/detail/restore_macros.inc"

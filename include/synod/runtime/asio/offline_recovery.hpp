@@ -2,8 +2,6 @@
 // The I/O of a forced recovery: its files, and the check that the other nodes have stopped.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include "synod/base/detail/supported_system.hpp"
 #if SYNOD_SUPPORTED_SYSTEM
 
@@ -22,7 +20,7 @@
 #include <utility>
 #include <vector>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/runtime/asio/node_runner.hpp"
 #include "synod/runtime/node/checked_options.hpp"
 #include "synod/runtime/node/node_probe.hpp"
@@ -112,5 +110,3 @@ void write_recovery_file(std::string const& path, Record const& record) {
 }  // namespace synod::inline SYNOD_ABI::runtime
 
 #endif
-
-#include "synod/base/detail/restore_macros.inc"

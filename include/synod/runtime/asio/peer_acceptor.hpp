@@ -2,8 +2,6 @@
 // Listens, and accepts for as long as its owner lives.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/ip/tcp.hpp>
 #include <boost/asio/steady_timer.hpp>
@@ -16,11 +14,11 @@
 #include <utility>
 #include <vector>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/runtime/asio/any_handler.hpp"
 #include "synod/runtime/asio/name_lookup.hpp"
 #include "synod/runtime/asio/sockets.hpp"
-#include "synod/wire/peer_address.hpp"
+#include "synod/wire/detail/peer_address.hpp"
 
 namespace synod::inline SYNOD_ABI::runtime {
 
@@ -35,7 +33,7 @@ class peer_acceptor {
   std::optional<std::string> listen(adapters::peer_address const& at) {
     stop();
     std::string const prefix = "cannot listen on " + to_text(at) + ": ";
-    auto const found = boost::asio::use_service<lookup_service>(loop_).look_up(at.host, at.port);
+    auto const found = look_up_now(at.host, at.port);
     if (found.failed) {
       return prefix + "the host '" + at.host +
              "' cannot be resolved: " + socket_error_text(found.failed);
@@ -100,5 +98,3 @@ class peer_acceptor {
 };
 
 }  // namespace synod::inline SYNOD_ABI::runtime
-
-#include "synod/base/detail/restore_macros.inc"

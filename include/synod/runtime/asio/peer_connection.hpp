@@ -2,8 +2,6 @@
 // One TCP connection: frames in, frames out, and the timer that watches over it.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <boost/asio/buffer.hpp>
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/ip/tcp.hpp>
@@ -22,9 +20,9 @@
 #include "synod/runtime/asio/sockets.hpp"
 #include "synod/runtime/wire/peer_frames.hpp"
 #include "synod/runtime/wire/peer_link.hpp"
-#include "synod/wire/byte_buffer.hpp"
-#include "synod/wire/encryption.hpp"
-#include "synod/wire/peer_options.hpp"
+#include "synod/wire/detail/byte_buffer.hpp"
+#include "synod/wire/detail/encryption.hpp"
+#include "synod/wire/detail/peer_options.hpp"
 
 namespace synod::inline SYNOD_ABI::runtime {
 
@@ -384,5 +382,3 @@ class peer_connection final : public peer_link,
 };
 
 }  // namespace synod::inline SYNOD_ABI::runtime
-
-#include "synod/base/detail/restore_macros.inc"

@@ -2,8 +2,6 @@
 // Dials one node: looks its name up, and connects.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/ip/tcp.hpp>
 #include <boost/asio/steady_timer.hpp>
@@ -18,8 +16,8 @@
 #include "synod/runtime/asio/name_lookup.hpp"
 #include "synod/runtime/asio/sockets.hpp"
 #include "synod/runtime/asio/tcp_connector.hpp"
-#include "synod/wire/peer_address.hpp"
-#include "synod/wire/peer_options.hpp"
+#include "synod/wire/detail/peer_address.hpp"
+#include "synod/wire/detail/peer_options.hpp"
 
 namespace synod::inline SYNOD_ABI::runtime {
 
@@ -125,5 +123,3 @@ class peer_dialer {
 };
 
 }  // namespace synod::inline SYNOD_ABI::runtime
-
-#include "synod/base/detail/restore_macros.inc"

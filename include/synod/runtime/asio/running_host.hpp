@@ -2,15 +2,13 @@
 // A node or a client in a loop of the caller's, or in a thread of its own.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <boost/asio/io_context.hpp>
 #include <memory>
 #include <source_location>
 #include <string>
 #include <utility>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/runtime/asio/host_runner.hpp"
 
 namespace synod::inline SYNOD_ABI::runtime {
@@ -52,5 +50,3 @@ class running_host {
 };
 
 }  // namespace synod::inline SYNOD_ABI::runtime
-
-#include "synod/base/detail/restore_macros.inc"

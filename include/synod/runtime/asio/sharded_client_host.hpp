@@ -2,12 +2,10 @@
 // Runs a `shard_client` on an Asio loop.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <cstdint>
 #include <memory>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/runtime/asio/node_runner.hpp"
 #include "synod/runtime/asio/start_sharded.hpp"
 #include "synod/runtime/shard/calls/shard_client.hpp"
@@ -49,5 +47,3 @@ started_host<sharding::shard_calls> start_sharded_client(boost::asio::io_context
 }
 
 }  // namespace synod::inline SYNOD_ABI::runtime
-
-#include "synod/base/detail/restore_macros.inc"

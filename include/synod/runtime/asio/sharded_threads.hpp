@@ -2,8 +2,6 @@
 // Gives a sharded node its files and threads, and starts it on a `node_host`.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <boost/asio/post.hpp>
 #include <boost/asio/thread_pool.hpp>
 #include <chrono>
@@ -14,8 +12,8 @@
 #include <string>
 #include <utility>
 
-#include "synod/adapters/files/shared_log.hpp"
-#include "synod/base/abi.hpp"
+#include "synod/adapters/files/detail/shared_log.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/runtime/asio/background_hasher.hpp"
 #include "synod/runtime/asio/background_worker.hpp"
 #include "synod/runtime/asio/blocked_signals.hpp"
@@ -156,5 +154,3 @@ started_host<sharded_handle> start_sharded_node(boost::asio::io_context& loop,
 }
 
 }  // namespace synod::inline SYNOD_ABI::runtime
-
-#include "synod/base/detail/restore_macros.inc"

@@ -3,8 +3,6 @@
 // a child process, which has the memory as it was when it began.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <sys/socket.h>
 #include <unistd.h>
 
@@ -22,10 +20,10 @@
 #include <vector>
 
 #include "synod/adapters/detail/posix.hpp"
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/reflect/frame_bytes.hpp"
+#include "synod/replica/detail/snapshots.hpp"
 #include "synod/replica/frozen_snapshot.hpp"
-#include "synod/replica/snapshots.hpp"
 #include "synod/runtime/asio/background_worker.hpp"
 #include "synod/runtime/node/disk_state.hpp"
 #include "synod/runtime/node/snapshot_worker.hpp"
@@ -140,5 +138,3 @@ class snapshot_saver : public std::enable_shared_from_this<snapshot_saver> {
 };
 
 }  // namespace synod::inline SYNOD_ABI::runtime
-
-#include "synod/base/detail/restore_macros.inc"

@@ -2,8 +2,6 @@
 // TCP sockets that child processes do not inherit. Asio opens its own without close-on-exec.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <fcntl.h>
 #include <netinet/in.h>
 #include <netinet/tcp.h>
@@ -20,7 +18,7 @@
 #include <utility>
 #include <vector>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 
 namespace synod::inline SYNOD_ABI::runtime {
 
@@ -177,5 +175,3 @@ boost::system::error_code enable_keep_alive(Socket& socket, keep_alive_timing co
 }
 
 }  // namespace synod::inline SYNOD_ABI::runtime
-
-#include "synod/base/detail/restore_macros.inc"

@@ -2,18 +2,16 @@
 // How `client` starts. client_host.hpp has the definition.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <boost/asio/io_context.hpp>
 #include <functional>
 #include <span>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/machine/detail/program_types.hpp"
 #include "synod/runtime/asio/running_host.hpp"
 #include "synod/runtime/calls/client_calls.hpp"
 #include "synod/runtime/node/call_host.hpp"
-#include "synod/service/service_options.hpp"
+#include "synod/service/detail/service_options.hpp"
 
 namespace synod::inline SYNOD_ABI::runtime {
 
@@ -35,5 +33,3 @@ started_host<adapters::call_host> start_client(boost::asio::io_context&, client_
                                                client_program);
 
 }  // namespace synod::inline SYNOD_ABI::runtime
-
-#include "synod/base/detail/restore_macros.inc"

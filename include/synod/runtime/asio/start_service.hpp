@@ -2,19 +2,17 @@
 // How `service` starts its node. adapters/asio/service_host.hpp has the definition.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <boost/asio/io_context.hpp>
 #include <span>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/runtime/asio/running_host.hpp"
 #include "synod/runtime/calls/any_machine.hpp"
 #include "synod/runtime/plain/any_core.hpp"
 #include "synod/runtime/plain/service_node.hpp"
 #include "synod/runtime/plain/service_tuning.hpp"
-#include "synod/service/call_type.hpp"
-#include "synod/service/service_options.hpp"
+#include "synod/service/detail/call_type.hpp"
+#include "synod/service/detail/service_options.hpp"
 
 namespace synod::inline SYNOD_ABI::runtime {
 
@@ -34,5 +32,3 @@ started_host<adapters::service_node> start_service(boost::asio::io_context&, ser
                                                    service_tuning const&, plain_program);
 
 }  // namespace synod::inline SYNOD_ABI::runtime
-
-#include "synod/base/detail/restore_macros.inc"

@@ -3,18 +3,16 @@
 // have the definitions.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <boost/asio/io_context.hpp>
 #include <string>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/runtime/asio/running_host.hpp"
 #include "synod/runtime/shard/base/group_state.hpp"
 #include "synod/runtime/shard/base/machine_program.hpp"
 #include "synod/runtime/shard/base/shard_calls.hpp"
-#include "synod/service/sharded_metrics.hpp"
-#include "synod/service/sharded_options.hpp"
+#include "synod/service/detail/sharded_metrics.hpp"
+#include "synod/service/detail/sharded_options.hpp"
 
 namespace synod::inline SYNOD_ABI::runtime {
 
@@ -43,5 +41,3 @@ started_host<sharding::shard_calls> start_sharded_client(boost::asio::io_context
                                                          sharding::local_program const& machine);
 
 }  // namespace synod::inline SYNOD_ABI::runtime
-
-#include "synod/base/detail/restore_macros.inc"

@@ -2,15 +2,13 @@
 // Answers `/livez` while a node is starting, and its loop does not run yet.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <memory>
 #include <string>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/runtime/asio/background_worker.hpp"
 #include "synod/runtime/asio/status_pages.hpp"
-#include "synod/wire/peer_address.hpp"
+#include "synod/wire/detail/peer_address.hpp"
 
 namespace synod::inline SYNOD_ABI::runtime {
 
@@ -43,5 +41,3 @@ class startup_pages {
 };
 
 }  // namespace synod::inline SYNOD_ABI::runtime
-
-#include "synod/base/detail/restore_macros.inc"

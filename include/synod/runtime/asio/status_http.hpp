@@ -3,8 +3,6 @@
 // program with a service.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <algorithm>
 #include <array>
 #include <charconv>
@@ -15,7 +13,7 @@
 #include <string>
 #include <string_view>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 
 namespace synod::inline SYNOD_ABI::runtime {
 
@@ -148,5 +146,3 @@ struct status_response {
 };
 
 }  // namespace synod::inline SYNOD_ABI::runtime
-
-#include "synod/base/detail/restore_macros.inc"

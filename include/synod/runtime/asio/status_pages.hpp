@@ -1,9 +1,8 @@
 // SPDX-License-Identifier: BSL-1.0
 // How a node is, over HTTP/1.1: for Prometheus, for load balancers, and for whoever restarts what
 // does not answer.
+// Its names are public; its path is not.
 #pragma once
-
-#include "synod/base/detail/suspend_macros.inc"
 
 #include <boost/asio/buffer.hpp>
 #include <boost/asio/io_context.hpp>
@@ -20,14 +19,14 @@
 #include <utility>
 #include <vector>
 
-#include "synod/base/abi.hpp"
 #include "synod/base/chrono.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/runtime/asio/any_handler.hpp"
 #include "synod/runtime/asio/peer_acceptor.hpp"
 #include "synod/runtime/asio/status_http.hpp"
 #include "synod/runtime/node/report_once.hpp"
 #include "synod/runtime/wire/single_line.hpp"
-#include "synod/wire/peer_address.hpp"
+#include "synod/wire/detail/peer_address.hpp"
 
 namespace synod::inline SYNOD_ABI::adapters {
 
@@ -151,5 +150,3 @@ class status_pages : public std::enable_shared_from_this<status_pages> {
 };
 
 }  // namespace synod::inline SYNOD_ABI::adapters
-
-#include "synod/base/detail/restore_macros.inc"

@@ -2,8 +2,6 @@
 // The `peer_network` on TCP, with or without TLS.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/ip/tcp.hpp>
 #include <map>
@@ -12,12 +10,12 @@
 #include <string>
 #include <utility>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/runtime/asio/peer_acceptor.hpp"
 #include "synod/runtime/asio/peer_connection.hpp"
 #include "synod/runtime/asio/peer_dialer.hpp"
 #include "synod/runtime/node/node_driver.hpp"
-#include "synod/wire/encryption.hpp"
+#include "synod/wire/detail/encryption.hpp"
 
 namespace synod::inline SYNOD_ABI::runtime {
 
@@ -99,5 +97,3 @@ class tcp_network final : public peer_network, public std::enable_shared_from_th
 };
 
 }  // namespace synod::inline SYNOD_ABI::runtime
-
-#include "synod/base/detail/restore_macros.inc"

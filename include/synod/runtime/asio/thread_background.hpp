@@ -2,8 +2,6 @@
 // The threads and child processes of `large_snapshots` on real nodes.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/post.hpp>
 #include <chrono>
@@ -13,8 +11,8 @@
 #include <utility>
 #include <vector>
 
-#include "synod/base/abi.hpp"
 #include "synod/base/chrono.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/runtime/asio/background_worker.hpp"
 #include "synod/runtime/asio/snapshot_saver.hpp"
 
@@ -58,5 +56,3 @@ class thread_background {
 };
 
 }  // namespace synod::inline SYNOD_ABI::runtime
-
-#include "synod/base/detail/restore_macros.inc"

@@ -4,7 +4,7 @@
 
 #include <pthread.h>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/service/detail/scheduler.hpp"
 
 namespace synod::inline SYNOD_ABI::runtime {

@@ -2,8 +2,6 @@
 // A state machine without its type, so that one node is compiled for all machines of a program.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <concepts>
 #include <cstddef>
 #include <cstdint>
@@ -15,16 +13,16 @@
 #include <utility>
 #include <vector>
 
-#include "synod/base/abi.hpp"
-#include "synod/base/contract.hpp"
+#include "synod/base/detail/abi.hpp"
+#include "synod/base/detail/contract.hpp"
 #include "synod/machine/detail/call_kind.hpp"
 #include "synod/machine/detail/machine_features.hpp"
 #include "synod/machine/detail/session_history.hpp"
-#include "synod/machine/state_machine.hpp"
+#include "synod/machine/detail/state_machine.hpp"
 #include "synod/machine/typed_machine.hpp"
-#include "synod/reflect/chunk_writer.hpp"
+#include "synod/reflect/detail/chunk_writer.hpp"
 #include "synod/reflect/detail/memory_overhead.hpp"
-#include "synod/service/call_type.hpp"
+#include "synod/service/detail/call_type.hpp"
 #include "synod/service/detail/erased_machine.hpp"
 #include "synod/service/detail/status_report.hpp"
 
@@ -147,7 +145,9 @@ class any_machine {
   void write_to(detail::chunk_writer& to) const { held_->write_to(to); }
   std::uint64_t saved_size() const noexcept { return held_->saved_size(); }
   bool saves_within(std::uint64_t budget) const noexcept { return held_->saves_within(budget); }
-  std::uint64_t synod_memory_overhead() const noexcept { return held_->overhead(); }
+  std::uint64_t synod_memory_overhead(detail::overhead_count& count) const noexcept {
+    return held_->overhead(count);
+  }
   std::optional<std::uint64_t> synod_hash_cost() const noexcept { return held_->hash_cost(); }
   /// Whether the machine offers a frozen view. If not, `freeze` copies the whole state.
   bool can_freeze() const noexcept { return held_->can_freeze(); }
@@ -192,10 +192,8 @@ class any_machine {
   }
   bool has_agreed() const noexcept { return !agreed().heard.empty(); }
   agreed_version const& agreed(std::size_t n = 0) const noexcept { return held_->agreed(n); }
+  bool describes_calls() const noexcept { return held_->describes_calls(); }
   std::vector<machine_version> known_versions() const { return held_->known_versions(); }
-  std::vector<std::byte> announcement(node_id from, std::vector<node_id> nodes) const {
-    return held_->announcement(from, std::move(nodes));
-  }
 
   /// Equal states save equal bytes.
   friend bool operator==(any_machine const& a, any_machine const& b) {
@@ -250,12 +248,12 @@ class any_machine {
     virtual void write_to(detail::chunk_writer&) const = 0;
     std::uint64_t saved_size() const noexcept override = 0;
     virtual bool saves_within(std::uint64_t) const noexcept = 0;
-    virtual std::uint64_t overhead() const noexcept = 0;
+    virtual std::uint64_t overhead(detail::overhead_count&) const noexcept = 0;
     virtual bool can_freeze() const noexcept = 0;
     virtual result<any_machine> restored(std::span<std::byte const>) const = 0;
     virtual agreed_version const& agreed(std::size_t) const noexcept = 0;
+    virtual bool describes_calls() const noexcept { return false; }
     virtual std::vector<machine_version> known_versions() const = 0;
-    virtual std::vector<std::byte> announcement(node_id, std::vector<node_id>) const = 0;
   };
 
  private:
@@ -264,7 +262,9 @@ class any_machine {
 
 template <class Machine>
 struct any_machine::holder : base {
-  explicit holder(typed_machine<Machine> from) : value(std::move(from)) {}
+  explicit holder(typed_machine<Machine> from) : value(std::move(from)) {
+    features.dates = value.synod_date_use;
+  }
 
   base* copy() const override { return new holder(value); }
   std::size_t apply(context const& in, std::span<std::byte const> command,
@@ -319,8 +319,8 @@ struct any_machine::holder : base {
     value.write_to(to);
   }
   void write_to(detail::chunk_writer& to) const override { value.write_to(to); }
-  std::uint64_t overhead() const noexcept override {
-    return detail::memory_overhead(value.value());
+  std::uint64_t overhead(detail::overhead_count& count) const noexcept override {
+    return detail::memory_overhead(value.value(), count);
   }
   std::uint64_t saved_size() const noexcept override { return value.saved_size(); }
   bool saves_within(std::uint64_t budget) const noexcept override {
@@ -333,10 +333,8 @@ struct any_machine::holder : base {
     return any_machine{std::move(made).value()};
   }
   agreed_version const& agreed(std::size_t n) const noexcept override { return value.agreed(n); }
+  bool describes_calls() const noexcept override { return value.describes_calls(); }
   std::vector<machine_version> known_versions() const override { return value.known_versions(); }
-  std::vector<std::byte> announcement(node_id from, std::vector<node_id> nodes) const override {
-    return value.announcement(from, std::move(nodes));
-  }
 
   typed_machine<Machine> value;
 };
@@ -356,7 +354,6 @@ struct any_machine::byte_base : base {
     return none;
   }
   std::vector<machine_version> known_versions() const final { return {}; }
-  std::vector<std::byte> announcement(node_id, std::vector<node_id>) const final { return {}; }
   bool can_freeze() const noexcept final { return features.is_freezable; }
   void write_to(detail::chunk_writer& to) const final { to.copy(saved()); }
   std::uint64_t saved_size() const noexcept final { return saved().size(); }
@@ -421,7 +418,7 @@ struct any_machine::byte_holder final : byte_base {
     if constexpr (requires { value.state_bytes(); }) return value.state_bytes();
     return std::nullopt;
   }
-  std::uint64_t overhead() const noexcept override {
+  std::uint64_t overhead(detail::overhead_count&) const noexcept override {
     if constexpr (requires { value.synod_memory_overhead(); }) return value.synod_memory_overhead();
     return 0;
   }
@@ -506,5 +503,3 @@ runtime::any_machine erase_type(std::type_identity_t<Machine>&& initial) {
 }
 
 }  // namespace synod::inline SYNOD_ABI::detail
-
-#include "synod/base/detail/restore_macros.inc"

@@ -3,19 +3,17 @@
 // An empty result always means that nothing changes.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <cstddef>
 #include <cstdint>
 #include <span>
 #include <utility>
 #include <vector>
 
-#include "synod/base/abi.hpp"
-#include "synod/base/mutant.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/consensus/payload.hpp"
 #include "synod/machine/detail/append.hpp"
-#include "synod/machine/session_commands.hpp"
+#include "synod/machine/detail/call_translation.hpp"
+#include "synod/machine/detail/session_commands.hpp"
 #include "synod/runtime/calls/call_catalog.hpp"
 #include "synod/runtime/calls/proposal_filter.hpp"
 
@@ -42,23 +40,64 @@ struct call_adapter {
   call_catalog const& calls;
   Machine const& machine;
   std::size_t max_bytes = SIZE_MAX;
+  bool may_be_behind = true;           ///< otherwise a machine without a version has this program's
+  mutable bool has_described = false;  ///< nodes of 0.3.0 cannot read the result
 
   /// Supplies the members that an older caller has left out. A call with invalid keys loses all its
   /// members, so that no later program takes it for one that was executed; so does one that
-  /// outgrows `max_bytes`.
+  /// outgrows `max_bytes`. Describes it unless its nested structs have always been this program's.
   std::vector<std::byte> operator()(std::span<std::byte const> call) const {
     call_catalog::entry const* const found = calls.find(call);
     if (found == nullptr) return {};
+    bool const is_described = found->type.kind() == detail::type_kind::open &&
+                              detail::call_translation::may_be_described(call);
+    if (is_described || (found->has_structs && describes_calls())) [[unlikely]]
+      return described(*found, call, is_described);
+    return completed(*found, call);
+  }
+  /// The same for a query, which needs no further members.
+  std::vector<std::byte> query(std::span<std::byte const> call) const {
+    bool const is_described = detail::call_translation::may_be_described(call);
+    if (!is_described && !describes_calls()) return {};
+    call_catalog::entry const* const found = calls.find(call);
+    if (found == nullptr || found->type.kind() != detail::type_kind::open) return {};
+    return described(*found, call, is_described);
+  }
+
+  bool describes_calls() const noexcept {
+    return machine.describes_calls() && (may_be_behind || machine.has_agreed());
+  }
+  std::vector<std::byte> described(call_catalog::entry const& found,
+                                   std::span<std::byte const> call, bool is_described) const {
+    std::size_t const number = detail::number_of_call(call);
+    detail::type_view const agreed =
+        detail::schema_of(machine.agreed(number / detail::numbers_per_list).in_force)
+            .child(1 + number % detail::numbers_per_list);
+    bool const is_settled = (machine.has_agreed() || !found.has_users_structs) &&
+                            !detail::has_grown(agreed) &&
+                            !detail::structs_differ(found.roles, agreed);
+    if (!is_described && (is_settled || !found.has_structs)) return completed(found, call);
     detail::call_head head;
-    if (found->members != 0 && !head.get(call.subspan(sizeof(detail::call_number)))) return {};
-    bool const is_short =
-        SYNOD_MUTANT(short_calls_reach_the_log, head.count < found->members, false);
-    if (!is_short && SYNOD_MUTANT(invalid_keys_reach_the_log, !found->has_keys, true)) return {};
+    std::vector<std::byte> whole = machine.completed(call);
+    if (!whole.empty() && head.get(call.subspan(sizeof(detail::call_number)))) {
+      whole[sizeof(detail::call_number) + 1] = std::byte{head.used};
+      whole = detail::described_call(whole, *found.node, agreed.child());
+      has_described = true;
+    }
+    if (whole.empty() || whole.size() > max_bytes) return {call[0], call[1]};
+    return whole;
+  }
+  std::vector<std::byte> completed(call_catalog::entry const& found,
+                                   std::span<std::byte const> call) const {
+    detail::call_head head;
+    if (found.members != 0 && !head.get(call.subspan(sizeof(detail::call_number)))) return {};
+    bool const is_short = head.count < found.members;
+    if (!is_short && !found.has_keys) return {};
     std::vector<std::byte> whole = machine.completed(call);
     if (whole.empty() || (is_short && whole.size() > max_bytes)) return {call[0], call[1]};
     if (!is_short) return {};
     if (head.form == detail::call_form::trimmed) head.form = detail::call_form::completed;
-    head.count = static_cast<std::uint8_t>(found->members);
+    head.count = static_cast<std::uint8_t>(found.members);
     detail::byte_writer to{whole.data() + sizeof(detail::call_number)};
     head.put(to);
     return whole;
@@ -124,5 +163,3 @@ payload fitting_prefix(payload entries, std::size_t max_bytes, auto const& respo
 }
 
 }  // namespace synod::inline SYNOD_ABI::runtime
-
-#include "synod/base/detail/restore_macros.inc"

@@ -2,13 +2,11 @@
 // Limits on the calls that wait in one process.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <cstddef>
 #include <cstdint>
 
-#include "synod/base/abi.hpp"
-#include "synod/base/time.hpp"
+#include "synod/base/detail/abi.hpp"
+#include "synod/base/detail/time.hpp"
 #include "synod/runtime/calls/session_pool.hpp"
 
 namespace synod::inline SYNOD_ABI::runtime {
@@ -26,5 +24,3 @@ struct call_limits {
 inline constexpr duration call_session_timeout = seconds(60);
 
 }  // namespace synod::inline SYNOD_ABI::runtime
-
-#include "synod/base/detail/restore_macros.inc"

@@ -2,15 +2,13 @@
 // Which calls stand behind each other, and whose turn it is.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <cstddef>
 #include <cstdint>
 #include <unordered_map>
 #include <vector>
 
-#include "synod/base/abi.hpp"
-#include "synod/base/array_queue.hpp"
+#include "synod/base/detail/abi.hpp"
+#include "synod/base/detail/array_queue.hpp"
 
 namespace synod::inline SYNOD_ABI::runtime {
 
@@ -82,5 +80,3 @@ class call_orders {
 };
 
 }  // namespace synod::inline SYNOD_ABI::runtime
-
-#include "synod/base/detail/restore_macros.inc"

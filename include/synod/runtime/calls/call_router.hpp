@@ -4,8 +4,6 @@
 // use.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <algorithm>
 #include <array>
 #include <atomic>
@@ -18,11 +16,11 @@
 #include <utility>
 #include <vector>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/runtime/calls/call_limits.hpp"
 #include "synod/runtime/calls/outstanding_calls.hpp"
-#include "synod/service/call_target.hpp"
-#include "synod/service/call_type.hpp"
+#include "synod/service/detail/call_target.hpp"
+#include "synod/service/detail/call_type.hpp"
 
 namespace synod::inline SYNOD_ABI::runtime {
 
@@ -353,9 +351,7 @@ class basic_call_router {
     if (is_too_large) call.bytes = 0;
     std::uint64_t const scale = call.type != nullptr && call.type->allowed_when_full ? 2 : 1;
     bool const has_share = group != nullptr && group->take(call, limits_, groups);
-    if (!usage_.take(call, limits_, 1, scale) &&
-        SYNOD_MUTANT(stuck_shard_takes_all_calls, !has_share, true))
-      return call_status::overloaded;
+    if (!usage_.take(call, limits_, 1, scale) && !has_share) return call_status::overloaded;
     return is_too_large ? call_status::too_large : call_status::done;
   }
 
@@ -380,5 +376,3 @@ class basic_call_router {
 using call_router = basic_call_router<>;
 
 }  // namespace synod::inline SYNOD_ABI::runtime
-
-#include "synod/base/detail/restore_macros.inc"

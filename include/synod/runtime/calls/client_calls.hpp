@@ -3,16 +3,13 @@
 // machine would have its bytes read as calls of this one.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <algorithm>
 #include <cstddef>
 #include <optional>
 #include <vector>
 
-#include "synod/base/abi.hpp"
-#include "synod/base/mutant.hpp"
-#include "synod/machine/agreed_version.hpp"
+#include "synod/base/detail/abi.hpp"
+#include "synod/machine/detail/agreed_version.hpp"
 #include "synod/machine/typed_machine.hpp"
 #include "synod/reflect/encode.hpp"
 
@@ -38,12 +35,10 @@ inline client_calls shortened(client_calls all, std::size_t bytes) {
 inline std::optional<std::size_t> first_difference(client_calls const& a, client_calls const& b) {
   for (std::size_t list = 0; list < std::min(a.size(), b.size()); ++list) {
     auto const place = synod::first_difference(a[list], b[list]);
-    if (SYNOD_MUTANT(clients_of_any_machine, !place, true)) continue;
+    if (!place) continue;
     return list * synod::detail::numbers_per_list + *place;
   }
   return std::nullopt;
 }
 
 }  // namespace synod::inline SYNOD_ABI::runtime
-
-#include "synod/base/detail/restore_macros.inc"

@@ -22,8 +22,6 @@
 // Its parts are in outstanding/.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
@@ -32,16 +30,15 @@
 #include <utility>
 #include <vector>
 
-#include "synod/base/abi.hpp"
-#include "synod/base/array_queue.hpp"
-#include "synod/base/byte_queue.hpp"
-#include "synod/base/ids.hpp"
-#include "synod/base/mutant.hpp"
-#include "synod/base/random.hpp"
-#include "synod/base/time.hpp"
+#include "synod/base/detail/abi.hpp"
+#include "synod/base/detail/array_queue.hpp"
+#include "synod/base/detail/byte_queue.hpp"
+#include "synod/base/detail/ids.hpp"
+#include "synod/base/detail/random.hpp"
+#include "synod/base/detail/time.hpp"
 #include "synod/consensus/payload.hpp"
-#include "synod/machine/session_commands.hpp"
-#include "synod/replica/answer.hpp"
+#include "synod/machine/detail/session_commands.hpp"
+#include "synod/replica/detail/answer.hpp"
 #include "synod/runtime/calls/call_orders.hpp"
 #include "synod/runtime/calls/outstanding/call_expiry.hpp"
 #include "synod/runtime/calls/outstanding/call_receiver.hpp"
@@ -49,7 +46,7 @@
 #include "synod/runtime/calls/outstanding/open_calls.hpp"
 #include "synod/runtime/calls/send_window.hpp"
 #include "synod/runtime/calls/session_pool.hpp"
-#include "synod/service/outstanding_call.hpp"
+#include "synod/service/detail/outstanding_call.hpp"
 
 namespace synod::inline SYNOD_ABI::runtime {
 
@@ -94,8 +91,8 @@ class outstanding_calls {
     one.call.min_index.reset();
     if (is_renewal) one.call.how = delivery::exactly_once;
     if (!is_renewal || call.order != 0) return all_.orders.append(call.order, added);
-    one.is_urgent = SYNOD_MUTANT(renewals_wait_for_calls, true, false);
-    (one.is_urgent ? all_.queues.renewals : all_.queues.without_session).push_back(added);
+    one.is_urgent = true;
+    all_.queues.renewals.push_back(added);
   }
 
   /// Null: every command is admitted.
@@ -190,6 +187,12 @@ class outstanding_calls {
                        });
   }
 
+  /// All calls end: with this status where that is certain, otherwise as unknown.
+  template <int = 0>  // so that only its callers compile it
+  void give_up(call_status why) {
+    expiry_.give_up_if(all_, why, {}, [](outstanding_call const&) { return true; });
+  }
+
   /// Before `end`: asks the service to close the idle sessions, and expects no answer.
   template <class To>
   void close_sessions(To& to, instant now) {
@@ -248,5 +251,3 @@ class outstanding_calls {
 };
 
 }  // namespace synod::inline SYNOD_ABI::runtime
-
-#include "synod/base/detail/restore_macros.inc"

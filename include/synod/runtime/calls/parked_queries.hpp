@@ -2,8 +2,6 @@
 // Indexes the queries that have been in flight for long, so that nothing has to scan them.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
@@ -14,8 +12,8 @@
 #include <utility>
 #include <vector>
 
-#include "synod/base/abi.hpp"
-#include "synod/service/outstanding_call.hpp"
+#include "synod/base/detail/abi.hpp"
+#include "synod/service/detail/outstanding_call.hpp"
 
 namespace synod::inline SYNOD_ABI::runtime {
 
@@ -74,5 +72,3 @@ class parked_queries {
 };
 
 }  // namespace synod::inline SYNOD_ABI::runtime
-
-#include "synod/base/detail/restore_macros.inc"

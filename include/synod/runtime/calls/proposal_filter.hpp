@@ -2,8 +2,6 @@
 // Keeps commands out of a proposal, and responds to them, as for those that add data at a limit.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <array>
 #include <cstddef>
 #include <cstdint>
@@ -11,14 +9,14 @@
 #include <span>
 #include <vector>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/base/reply.hpp"
 #include "synod/consensus/payload.hpp"
 #include "synod/machine/detail/caller_stamp.hpp"
-#include "synod/machine/session_commands.hpp"
+#include "synod/machine/detail/session_commands.hpp"
 #include "synod/reflect/decode.hpp"
 #include "synod/reflect/encode.hpp"
-#include "synod/replica/answer.hpp"
+#include "synod/replica/detail/answer.hpp"
 
 namespace synod::inline SYNOD_ABI::runtime {
 
@@ -83,5 +81,3 @@ payload filter_proposal(payload entries, auto const& sessions, auto const& is_al
 }
 
 }  // namespace synod::inline SYNOD_ABI::runtime
-
-#include "synod/base/detail/restore_macros.inc"

@@ -2,14 +2,12 @@
 // The query by which an operation waits until one node is up to date, before it reads that node.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <algorithm>
 #include <cstddef>
 #include <span>
 #include <string_view>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 
 namespace synod::inline SYNOD_ABI::runtime {
 
@@ -27,5 +25,3 @@ inline bool has_read_barrier(std::span<std::byte const> query) noexcept {
 }
 
 }  // namespace synod::inline SYNOD_ABI::runtime
-
-#include "synod/base/detail/restore_macros.inc"

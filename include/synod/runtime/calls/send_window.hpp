@@ -5,16 +5,13 @@
 // still end as not done, which those in flight cannot.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <algorithm>
 #include <cstdint>
 #include <utility>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/base/detail/backoff.hpp"
-#include "synod/base/mutant.hpp"
-#include "synod/base/time.hpp"
+#include "synod/base/detail/time.hpp"
 
 namespace synod::inline SYNOD_ABI::runtime {
 
@@ -32,7 +29,7 @@ class send_window {
   bool has_room(std::uint64_t more = 0) noexcept {
     bool const is_full = in_flight_ + more >= limit_;
     was_full_ |= is_full;
-    return SYNOD_MUTANT(callers_never_back_off, !is_full, true);
+    return !is_full;
   }
   attempt on_sent(instant now) noexcept {
     ++in_flight_;
@@ -101,7 +98,7 @@ class send_window {
   /// Of a waiting call with so many others ahead of it. In doubt it is not: a prediction counts
   /// only once the backlog has lasted for a good part of the call's time.
   bool is_too_late(std::uint64_t ahead, instant deadline, instant now) noexcept {
-    if (SYNOD_MUTANT(late_calls_are_sent, !is_overloaded(), true)) return false;
+    if (!is_overloaded()) return false;
     std::uint64_t const left = (deadline - now).ns;
     // A longer latency stems from a queue that may have drained since.
     std::uint64_t const latency = std::min(latency_, seconds(1)).ns;
@@ -164,5 +161,3 @@ class send_window {
 };
 
 }  // namespace synod::inline SYNOD_ABI::runtime
-
-#include "synod/base/detail/restore_macros.inc"

@@ -2,8 +2,6 @@
 // The sessions through which the commands of one program go (outstanding_calls.hpp).
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
@@ -11,13 +9,12 @@
 #include <span>
 #include <vector>
 
-#include "synod/base/abi.hpp"
-#include "synod/base/ids.hpp"
-#include "synod/base/mutant.hpp"
-#include "synod/base/random.hpp"
-#include "synod/base/time.hpp"
-#include "synod/machine/session_client.hpp"
-#include "synod/machine/session_commands.hpp"
+#include "synod/base/detail/abi.hpp"
+#include "synod/base/detail/ids.hpp"
+#include "synod/base/detail/random.hpp"
+#include "synod/base/detail/time.hpp"
+#include "synod/machine/detail/session_client.hpp"
+#include "synod/machine/detail/session_commands.hpp"
 
 namespace synod::inline SYNOD_ABI::runtime {
 
@@ -72,7 +69,7 @@ class session_pool {
     all_[which].now = stage::open;
     all_[which].client = machine::session_client{id, use_.window};
     all_[which].used = now;
-    if (SYNOD_MUTANT(sessions_begin_alike, use_.seed != 0, false)) {
+    if (use_.seed != 0) {
       all_[which].client.begin_at(1 + random_() / 4);
     }
   }
@@ -121,8 +118,8 @@ class session_pool {
   /// One of its commands will never be answered. It takes no more, and is closed after the last.
   void abandon(index which) noexcept {
     if (all_[which].now != stage::open) return;
-    all_[which].now = SYNOD_MUTANT(calls_leave_late_copies, stage::draining, stage::expired);
-    closing_ += SYNOD_MUTANT(calls_leave_late_copies, 1u, 0u);
+    all_[which].now = stage::draining;
+    closing_ += 1u;
   }
   void closed(index which) noexcept {
     all_[which].now = stage::unused;
@@ -138,7 +135,7 @@ class session_pool {
   void drop_idle(duration longest, instant now) noexcept {
     for (session& each : all_) {
       bool const rests = each.now == stage::open && each.commands == 0 && now - each.used > longest;
-      if (SYNOD_MUTANT(sessions_rest_for_ever, rests, false)) each.now = stage::unused;
+      if (rests) each.now = stage::unused;
     }
   }
 
@@ -169,5 +166,3 @@ class session_pool {
 };
 
 }  // namespace synod::inline SYNOD_ABI::runtime
-
-#include "synod/base/detail/restore_macros.inc"

@@ -2,8 +2,6 @@
 // A client in virtual time: concurrent calls and timers in one thread, without I/O.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <cstddef>
 #include <cstdint>
 #include <optional>
@@ -11,9 +9,9 @@
 #include <utility>
 #include <vector>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/runtime/calls/outstanding_calls.hpp"
-#include "synod/service/call_type.hpp"
+#include "synod/service/detail/call_type.hpp"
 #include "synod/service/detail/scheduler.hpp"
 
 namespace synod::inline SYNOD_ABI::runtime {
@@ -130,5 +128,3 @@ class virtual_client : public detail::call_target, public detail::scheduler {
 };
 
 }  // namespace synod::inline SYNOD_ABI::runtime
-
-#include "synod/base/detail/restore_macros.inc"

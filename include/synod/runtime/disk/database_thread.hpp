@@ -2,8 +2,6 @@
 // The one thread that uses a database's transaction, and its replies to the event loop.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <atomic>
 #include <chrono>
 #include <condition_variable>
@@ -15,8 +13,8 @@
 #include <utility>
 #include <vector>
 
-#include "synod/base/abi.hpp"
-#include "synod/base/time.hpp"
+#include "synod/base/detail/abi.hpp"
+#include "synod/base/detail/time.hpp"
 
 namespace synod::inline SYNOD_ABI::runtime {
 
@@ -176,5 +174,3 @@ class database_thread {
 };
 
 }  // namespace synod::inline SYNOD_ABI::runtime
-
-#include "synod/base/detail/restore_macros.inc"

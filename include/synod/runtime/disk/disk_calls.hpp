@@ -2,8 +2,6 @@
 // The part of a machine on disk that depends on its type: its calls and its hooks.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <cstdint>
 #include <memory>
 #include <optional>
@@ -11,13 +9,13 @@
 #include <type_traits>
 #include <utility>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/base/detail/type_name.hpp"
 #include "synod/machine/calls.hpp"
-#include "synod/machine/context.hpp"
+#include "synod/machine/detail/context.hpp"
+#include "synod/machine/detail/disk_machine.hpp"
 #include "synod/machine/detail/disk_machine_hooks.hpp"
-#include "synod/machine/disk_machine.hpp"
-#include "synod/machine/era.hpp"
+#include "synod/machine/detail/era.hpp"
 #include "synod/machine/typed_machine.hpp"
 #include "synod/runtime/calls/any_machine.hpp"
 #include "synod/runtime/disk/disk_holder.hpp"
@@ -34,6 +32,7 @@ struct disk_calls {
       "disk_machine: tables on the status page need a state machine in memory");
 
   using synod_checked_wrapper = void;
+  static constexpr detail::date_use synod_date_use = detail::date_use_of<Machine>();
   using calls = typename Machine::calls;
   static constexpr auto version = [] {
     if constexpr (has_version<Machine>) {
@@ -59,7 +58,12 @@ struct disk_calls {
 
   template <question_of<Machine> Call>
   auto query(Call const& call) const {
-    return std::as_const(machine()).query(call);
+    try {
+      return std::as_const(machine()).query(call);
+    } catch (...) {
+      current_database->note_failed_query(detail::qualified_type_name<Call>());
+      throw;
+    }
   }
 
   std::optional<instant> next_deadline() const
@@ -141,5 +145,3 @@ any_machine erase_on_disk(database_source source) {
 }
 
 }  // namespace synod::inline SYNOD_ABI::runtime
-
-#include "synod/base/detail/restore_macros.inc"

@@ -1,11 +1,9 @@
 // SPDX-License-Identifier: BSL-1.0
-// Executes the log on a database, in the database's thread (docs/decisions/0034).
+// Executes the log on a database, in the database's thread (docs/internals.md).
 //
 // Commands accumulate in the transaction. A checkpoint commits them with the index and the
 // sessions, so a restart resumes there.
 #pragma once
-
-#include "synod/base/detail/suspend_macros.inc"
 
 #include <algorithm>
 #include <atomic>
@@ -16,10 +14,9 @@
 #include <utility>
 #include <vector>
 
-#include "synod/base/abi.hpp"
-#include "synod/base/error.hpp"
-#include "synod/base/ids.hpp"
-#include "synod/base/mutant.hpp"
+#include "synod/base/detail/abi.hpp"
+#include "synod/base/detail/error.hpp"
+#include "synod/base/detail/ids.hpp"
 #include "synod/machine/sessions.hpp"
 #include "synod/runtime/disk/disk_formats.hpp"
 #include "synod/runtime/disk/disk_holder.hpp"
@@ -66,6 +63,7 @@ class disk_executor {
   disk_outcome describe() {
     disk_outcome state;
     state.index = at_.index;
+    auto const dated = state_.synod_date_scope();
     holder().record_state(state, true);
     database_.measure();
     return state;
@@ -87,6 +85,7 @@ class disk_executor {
   }
   /// Runs and commits one step of the migration that the entry has begun, if any.
   bool finish(disk_outcome& into) {
+    auto const dated = state_.synod_date_scope();
     if (!database_.migration || database_.has_failed()) return holder().record_state(into), true;
     database_.migrate();
     holder().record_state(into);  // the step may have changed a limit
@@ -119,8 +118,7 @@ class disk_executor {
     state_.save(saved_);
     checkpoint_bytes_ = saved_.size();
     disk_checkpoint point{incarnation_, at_, saved_};
-    if (SYNOD_MUTANT(restart_forgets_the_migration, true, false))
-      point.migration = database_.migration;
+    point.migration = database_.migration;
     database_.attempt("commit", [&] { database_.machine().commit(text_in(point.encode())); });
     database_.measure();
     committed_ = at_.index;
@@ -132,7 +130,7 @@ class disk_executor {
       auto const next = state_.restored(loader.state());
       if (!next) return void(database_.check(next.error()));
       // Adopted records that the cluster never had may exist nowhere else.
-      if (SYNOD_MUTANT(snapshot_replaces_other_records, holder().origin != 0, false))
+      if (holder().origin != 0)
         expect_origin(holder().origin, disk_holder::of(next->inner()).origin);
     }
     database_.is_loading = true;
@@ -154,7 +152,7 @@ class disk_executor {
     return buffer_;
   }
   void expect_origin(std::uint64_t own, std::uint64_t logged) {
-    if (SYNOD_MUTANT(founders_may_differ, own == logged, true)) return;
+    if (own == logged) return;
     auto const text = [](std::uint64_t origin) {
       return origin == 0 ? "no records" : "records with the hash " + std::to_string(origin);
     };
@@ -163,7 +161,7 @@ class disk_executor {
         "the databases differ: this one has " + text(own) + ", but the cluster was founded on " +
             text(logged) +
             ". This one is unchanged. Founding nodes need the same copy; a node that joins or is "
-            "restored needs an empty database (docs/disk-adoption.md)");
+            "restored needs an empty database (docs/disk-machines.md)");
   }
 
   guarded_database& database_;
@@ -178,5 +176,3 @@ class disk_executor {
 };
 
 }  // namespace synod::inline SYNOD_ABI::runtime
-
-#include "synod/base/detail/restore_macros.inc"

@@ -2,8 +2,6 @@
 // The checkpoint in a database, and the snapshots of a machine on disk (docs/stored-formats.md).
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <cstddef>
 #include <cstdint>
 #include <optional>
@@ -12,9 +10,9 @@
 #include <string_view>
 #include <vector>
 
-#include "synod/base/abi.hpp"
-#include "synod/base/error.hpp"
-#include "synod/base/ids.hpp"
+#include "synod/base/detail/abi.hpp"
+#include "synod/base/detail/error.hpp"
+#include "synod/base/detail/ids.hpp"
 #include "synod/base/result.hpp"
 #include "synod/machine/detail/append.hpp"
 #include "synod/reflect/decode.hpp"
@@ -118,5 +116,3 @@ std::size_t read_disk_records(std::span<std::byte const> bytes, auto const& each
 }
 
 }  // namespace synod::inline SYNOD_ABI::runtime
-
-#include "synod/base/detail/restore_macros.inc"

@@ -2,24 +2,22 @@
 // Presents a machine on disk as an `any_machine`.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <cstddef>
 #include <cstdint>
 #include <memory>
 #include <optional>
 #include <span>
 #include <stdexcept>
+#include <string>
 #include <string_view>
 #include <utility>
 #include <vector>
 
-#include "synod/base/abi.hpp"
-#include "synod/base/error.hpp"
-#include "synod/base/mutant.hpp"
+#include "synod/base/detail/abi.hpp"
+#include "synod/base/detail/error.hpp"
 #include "synod/base/result.hpp"
 #include "synod/machine/detail/failed_command.hpp"
-#include "synod/reflect/chunk_writer.hpp"
+#include "synod/reflect/detail/chunk_writer.hpp"
 #include "synod/runtime/calls/any_machine.hpp"
 #include "synod/runtime/disk/disk_formats.hpp"
 #include "synod/runtime/disk/disk_outcome.hpp"
@@ -40,7 +38,9 @@ class disk_holder final : public any_machine::base {
   /// `calls` holds a `disk_calls`.
   disk_holder(std::shared_ptr<disk_state> owner, guarded_database& database,
               any_machine calls) noexcept
-      : host(std::move(owner)), database_(database), calls_(std::move(calls)) {}
+      : host(std::move(owner)), database_(database), calls_(std::move(calls)) {
+    features.dates = calls_.synod_features().dates;
+  }
 
   static disk_holder& of(any_machine const& on_disk) noexcept {
     return static_cast<disk_holder&>(on_disk.held());
@@ -77,7 +77,13 @@ class disk_holder final : public any_machine::base {
     }
     database_scope const scope{database_};
     std::size_t const size = calls_.apply(in, command, out);
-    if (!database_.command_failure.empty()) {
+    if (database_.command_failure.starts_with(guarded_database::out_of_memory)) {
+      std::string text = database_.command_failure;
+      if (detail::is_checked_command())
+        text.append(" ").append(
+            detail::command_id_text{detail::identify_command(in, command)}.text);
+      (void)database_.fail(errc::write_failed, std::move(text));
+    } else if (!database_.command_failure.empty()) {
       (void)database_.fail(errc::write_failed,
                            database_.command_failure + detail::rejection_advice{in, command}.text);
     } else if (database_.recording != nullptr) {
@@ -150,8 +156,7 @@ class disk_holder final : public any_machine::base {
   std::unique_ptr<frozen_state> frozen() const override {
     auto made = std::make_unique<disk_holder>(*this);
     made->view_ = replay != nullptr ? std::exchange(replay->view, nullptr) : database_.freeze();
-    made->is_for_snapshot_ =
-        SYNOD_MUTANT(checks_hide_a_hung_scan, replay != nullptr && replay->is_starting_full, true);
+    made->is_for_snapshot_ = replay != nullptr && replay->is_starting_full;
     if (!made->view_) throw std::runtime_error("the database has no view");
     return made;
   }
@@ -177,12 +182,12 @@ class disk_holder final : public any_machine::base {
   detail::program_types types() const noexcept override { return calls_.types(); }
   std::size_t store_all_members(bool is_on) override { return calls_.store_all_members(is_on); }
   std::uint64_t fingerprint() const noexcept override { return calls_.fingerprint(); }
-  std::uint64_t overhead() const noexcept override { return calls_.synod_memory_overhead(); }
-  agreed_version const& agreed(std::size_t n) const noexcept override { return calls_.agreed(n); }
-  std::vector<machine_version> known_versions() const override { return calls_.known_versions(); }
-  std::vector<std::byte> announcement(node_id from, std::vector<node_id> nodes) const override {
-    return calls_.announcement(from, std::move(nodes));
+  std::uint64_t overhead(detail::overhead_count& count) const noexcept override {
+    return calls_.synod_memory_overhead(count);
   }
+  agreed_version const& agreed(std::size_t n) const noexcept override { return calls_.agreed(n); }
+  bool describes_calls() const noexcept override { return calls_.describes_calls(); }
+  std::vector<machine_version> known_versions() const override { return calls_.known_versions(); }
 
  private:
   std::vector<listed_limit>& limits() {
@@ -224,5 +229,3 @@ class disk_holder final : public any_machine::base {
 };
 
 }  // namespace synod::inline SYNOD_ABI::runtime
-
-#include "synod/base/detail/restore_macros.inc"

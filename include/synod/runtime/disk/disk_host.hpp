@@ -1,9 +1,7 @@
 // SPDX-License-Identifier: BSL-1.0
-// Decides when a database commits, and which kind of snapshot its log has (docs/decisions/0034).
+// Decides when a database commits, and which kind of snapshot its log has (docs/internals.md).
 // The log is compacted only up to a synced checkpoint.
 #pragma once
-
-#include "synod/base/detail/suspend_macros.inc"
 
 #include <cstddef>
 #include <cstdint>
@@ -13,13 +11,12 @@
 #include <string>
 #include <utility>
 
-#include "synod/base/abi.hpp"
-#include "synod/base/error.hpp"
-#include "synod/base/ids.hpp"
-#include "synod/base/mutant.hpp"
+#include "synod/base/detail/abi.hpp"
+#include "synod/base/detail/error.hpp"
+#include "synod/base/detail/ids.hpp"
+#include "synod/base/detail/time.hpp"
 #include "synod/base/result.hpp"
-#include "synod/base/time.hpp"
-#include "synod/machine/disk_machine.hpp"
+#include "synod/machine/detail/disk_machine.hpp"
 #include "synod/machine/sessions.hpp"
 #include "synod/runtime/calls/any_machine.hpp"
 #include "synod/runtime/disk/disk_formats.hpp"
@@ -27,7 +24,7 @@
 #include "synod/runtime/disk/disk_pipeline.hpp"
 #include "synod/runtime/disk/guarded_database.hpp"
 #include "synod/runtime/node/snapshot_throttle.hpp"
-#include "synod/service/any_log.hpp"
+#include "synod/service/detail/any_log.hpp"
 
 namespace synod::inline SYNOD_ABI::runtime {
 
@@ -90,6 +87,12 @@ class disk_host final : public disk_pipeline {
     if (std::exchange(reported_begin_, begun) == begun || begun == done) return {};
     return "migrating the database to version " + std::to_string(begun) + "; calls wait";
   }
+  std::string take_warning() override {
+    if (now_ < warns_at_) return {};
+    std::string why = database.take_query_failure();
+    if (!why.empty()) warns_at_ = now_ + warning_interval;
+    return why;
+  }
   std::optional<std::uint64_t> available_bytes() const noexcept override {
     if (hangs()) return std::nullopt;  // or its last figure might block all writes for ever
     std::uint64_t const free = database.available_bytes;
@@ -118,7 +121,7 @@ class disk_host final : public disk_pipeline {
       return applied_ > index && index >= log_->base().index ? log_->bytes_of(next(index), applied_)
                                                              : 0;
     };
-    if (SYNOD_MUTANT(commands_outrun_the_snapshot, writes_full_at_.has_value(), false))
+    if (writes_full_at_.has_value())
       return throttle_.holds_while_writing(logged_after(*writes_full_at_), database.scanned_bytes,
                                            database.size_bytes);
     return throttle_.is_sending(now_) &&
@@ -126,7 +129,7 @@ class disk_host final : public disk_pipeline {
   }
 
   bool is_stalled() const noexcept override {
-    if (SYNOD_MUTANT(hung_database_keeps_the_leader, hangs(), false)) return true;
+    if (hangs()) return true;
     if (wants_full_ && syncs_since_ && now_ - *syncs_since_ > scan_patience) return true;
     return writes_full_at_ && now_ - scanned_at_ > scan_patience && holds_proposals();
   }
@@ -149,6 +152,7 @@ class disk_host final : public disk_pipeline {
   static constexpr duration scan_patience = seconds(5);
   static constexpr duration call_patience = seconds(10);
   static constexpr duration measure_interval = milliseconds(50);
+  static constexpr duration warning_interval = seconds(10);
   static constexpr duration transfer_patience = seconds(600);
   /// Longer than a core waits before it repeats a chunk, with the default heartbeat.
   static constexpr duration keep_full_for = seconds(20);
@@ -184,9 +188,8 @@ class disk_host final : public disk_pipeline {
     return applied_ > inspected_ && log_->bytes_of(next(inspected_), applied_) > max_log_bytes_;
   }
   bool keeps_snapshot() {
-    return is_pinned_ || (SYNOD_MUTANT(outage_ends_the_transfer, has_open_transfer_, false) &&
-                          now_ < keeps_full_until_ + transfer_patience && has_full_snapshot() &&
-                          !has_outgrown_full());
+    return is_pinned_ || (has_open_transfer_ && now_ < keeps_full_until_ + transfer_patience &&
+                          has_full_snapshot() && !has_outgrown_full());
   }
   bool is_full_unneeded() {
     if (keeps_snapshot() || !has_full_snapshot() || applied_ <= inspected_) return false;
@@ -203,6 +206,7 @@ class disk_host final : public disk_pipeline {
   std::uint64_t last_scanned_ = 0;
   instant returned_at_;  // when the database was last seen to be idle, or to advance
   instant measures_at_;
+  instant warns_at_;
   instant scanned_at_;
   instant advanced_at_;
   instant keeps_full_until_;
@@ -219,5 +223,3 @@ class disk_host final : public disk_pipeline {
 };
 
 }  // namespace synod::inline SYNOD_ABI::runtime
-
-#include "synod/base/detail/restore_macros.inc"

@@ -4,8 +4,6 @@
 // The snapshot stays in the log meanwhile, so an interrupted load begins again at the next start.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
@@ -15,14 +13,14 @@
 #include <utility>
 #include <vector>
 
-#include "synod/base/abi.hpp"
-#include "synod/base/error.hpp"
+#include "synod/base/detail/abi.hpp"
+#include "synod/base/detail/error.hpp"
 #include "synod/base/result.hpp"
 #include "synod/consensus/log.hpp"
 #include "synod/reflect/frame_bytes.hpp"
 #include "synod/runtime/disk/disk_formats.hpp"
 #include "synod/runtime/disk/guarded_database.hpp"
-#include "synod/service/any_log.hpp"
+#include "synod/service/detail/any_log.hpp"
 
 namespace synod::inline SYNOD_ABI::runtime {
 
@@ -122,5 +120,3 @@ class disk_loader {
 };
 
 }  // namespace synod::inline SYNOD_ABI::runtime
-
-#include "synod/base/detail/restore_macros.inc"

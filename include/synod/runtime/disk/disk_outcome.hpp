@@ -2,8 +2,6 @@
 // What an entry or a query has done in the database's thread, for the event loop to replay.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
@@ -14,11 +12,11 @@
 #include <string>
 #include <vector>
 
-#include "synod/base/abi.hpp"
-#include "synod/base/ids.hpp"
-#include "synod/base/time.hpp"
-#include "synod/machine/context.hpp"
-#include "synod/machine/disk_machine.hpp"
+#include "synod/base/detail/abi.hpp"
+#include "synod/base/detail/ids.hpp"
+#include "synod/base/detail/time.hpp"
+#include "synod/machine/detail/context.hpp"
+#include "synod/machine/detail/disk_machine.hpp"
 #include "synod/replica/detail/wake_scopes.hpp"
 
 namespace synod::inline SYNOD_ABI::runtime {
@@ -115,5 +113,3 @@ struct disk_replay {
 };
 
 }  // namespace synod::inline SYNOD_ABI::runtime
-
-#include "synod/base/detail/restore_macros.inc"

@@ -1,9 +1,7 @@
 // SPDX-License-Identifier: BSL-1.0
 // Passes entries and queries from the event loop to the database's thread, and their outcomes back
-// (docs/decisions/0040).
+// (docs/internals.md).
 #pragma once
-
-#include "synod/base/detail/suspend_macros.inc"
 
 #include <algorithm>
 #include <cstddef>
@@ -17,18 +15,17 @@
 #include <utility>
 #include <vector>
 
-#include "synod/base/abi.hpp"
-#include "synod/base/error.hpp"
-#include "synod/base/ids.hpp"
-#include "synod/base/mutant.hpp"
-#include "synod/base/time.hpp"
+#include "synod/base/detail/abi.hpp"
+#include "synod/base/detail/error.hpp"
+#include "synod/base/detail/ids.hpp"
+#include "synod/base/detail/time.hpp"
 #include "synod/consensus/payload.hpp"
 #include "synod/hash/detail/private_xxhash.hpp"
 #include "synod/runtime/disk/database_thread.hpp"
 #include "synod/runtime/disk/disk_executor.hpp"
 #include "synod/runtime/disk/disk_startup.hpp"
 #include "synod/runtime/node/disk_state.hpp"
-#include "synod/service/any_log.hpp"
+#include "synod/service/detail/any_log.hpp"
 #include "synod/store/log_store.hpp"
 
 namespace synod::inline SYNOD_ABI::runtime {
@@ -70,8 +67,7 @@ class disk_pipeline : public disk_state {
            sent_bytes_ < max_sent_bytes)
       send_entries(committed);
     log_index end = barrier_ ? barrier_->index : executed_;
-    if (SYNOD_MUTANT(entries_overtake_answers, !answers_.empty(), false))
-      end = std::min(end, answers_.front().index);
+    if (!answers_.empty()) end = std::min(end, answers_.front().index);
     return std::max(end, applied_);
   }
   bool has_entries() const noexcept override { return applied_ < sent_; }
@@ -158,8 +154,7 @@ class disk_pipeline : public disk_state {
     holder.host = std::move(self);
     holder.replay = &replay_;
     // A later program may have other migrations than those that ran.
-    if (database.hooks.migrate != nullptr ||
-        SYNOD_MUTANT(joiners_replay_an_adopted_log, holder.origin != 0, false))
+    if (database.hooks.migrate != nullptr || holder.origin != 0)
       sessions::history_access::forbid_replay(state);
     continue_from(found, state);
     return found.index;
@@ -341,5 +336,3 @@ class disk_pipeline : public disk_state {
 };
 
 }  // namespace synod::inline SYNOD_ABI::runtime
-
-#include "synod/base/detail/restore_macros.inc"

@@ -2,8 +2,6 @@
 // Brings a database up to the snapshot of its log, or finds that the two do not belong together.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <algorithm>
 #include <array>
 #include <cstddef>
@@ -15,17 +13,16 @@
 #include <utility>
 #include <vector>
 
-#include "synod/base/abi.hpp"
-#include "synod/base/error.hpp"
-#include "synod/base/ids.hpp"
-#include "synod/base/mutant.hpp"
+#include "synod/base/detail/abi.hpp"
+#include "synod/base/detail/error.hpp"
+#include "synod/base/detail/ids.hpp"
 #include "synod/consensus/payload.hpp"
 #include "synod/hash/detail/private_xxhash.hpp"
 #include "synod/replica/detail/logged_commands.hpp"
-#include "synod/replica/snapshots.hpp"
+#include "synod/replica/detail/snapshots.hpp"
 #include "synod/runtime/disk/disk_executor.hpp"
 #include "synod/runtime/disk/disk_loader.hpp"
-#include "synod/service/any_log.hpp"
+#include "synod/service/detail/any_log.hpp"
 #include "synod/store/log_store.hpp"
 
 namespace synod::inline SYNOD_ABI::runtime {
@@ -124,7 +121,7 @@ class disk_startup {
     if (!database_.is_adopted) {
       return fail(errc::not_empty,
                   "the database has records but no checkpoint: begin with an empty one, or found "
-                  "the cluster on it with synod::adopt_database (docs/disk-adoption.md)");
+                  "the cluster on it with synod::adopt_database (docs/disk-machines.md)");
     }
     database_.attempt("sync", [this] { database_.machine().sync(); });
     executor_.holder().origin = std::max(hash.digest(), imported_origin + 1);
@@ -196,7 +193,7 @@ class disk_startup {
           errc::bad_input,
           "the log is of a state machine in memory, not of one on disk. To move it, restore "
           "a final backup beside an empty database, and give the machine `imports_from` and "
-          "`import_state` (docs/disk-adoption.md)");
+          "`import_state` (docs/disk-machines.md)");
     }
     result<sessions> old = from_snapshot();
     if (!old) return void(database_.check(old.error()));
@@ -213,13 +210,13 @@ class disk_startup {
     log_position const last =
         for_each_command(held_ ? held_->at : log_position{}, {max_index}, apply);
     if (database_.has_failed()) return;
-    if (SYNOD_MUTANT(imports_any_backup, !was_sealed, false)) {
+    if (!was_sealed) {
       return fail(errc::bad_input,
                   "the log was restored from a backup that is not final, so a move would lose the "
                   "writes that the old cluster acknowledged after it. Restore one from "
                   "final_backup or `synodctl backup --final` into a new directory. If the old "
                   "cluster is gone, run the program in memory on this directory, and take it there "
-                  "(docs/disk-adoption.md)");
+                  "(docs/disk-machines.md)");
     }
     std::vector<std::byte> stub;
     sessions::history_access::save_own(*old, stub);
@@ -252,5 +249,3 @@ class disk_startup {
 };
 
 }  // namespace synod::inline SYNOD_ABI::runtime
-
-#include "synod/base/detail/restore_macros.inc"

@@ -2,8 +2,6 @@
 // Takes the stubs and full snapshots of a machine on disk, and loads received ones, off the loop.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <cstddef>
 #include <cstdint>
 #include <functional>
@@ -13,13 +11,12 @@
 #include <utility>
 #include <vector>
 
-#include "synod/base/abi.hpp"
-#include "synod/base/error.hpp"
-#include "synod/base/mutant.hpp"
+#include "synod/base/detail/abi.hpp"
+#include "synod/base/detail/error.hpp"
 #include "synod/base/result.hpp"
 #include "synod/consensus/log.hpp"
+#include "synod/replica/detail/snapshots.hpp"
 #include "synod/replica/frozen_snapshot.hpp"
-#include "synod/replica/snapshots.hpp"
 #include "synod/runtime/disk/disk_host.hpp"
 #include "synod/runtime/disk/disk_loader.hpp"
 #include "synod/runtime/node/snapshot_worker.hpp"
@@ -107,7 +104,6 @@ class disk_host::disk_worker final : public worker, private target {
   void sync() {
     host_.syncs_since_ = host_.now_;
     auto const job = [this] {
-      if (SYNOD_MUTANT(stub_precedes_the_sync, false, true)) return;
       host_.database.attempt("sync", [this] { host_.database.machine().sync(); });
       if (host_.on_sync) host_.on_sync();
     };
@@ -133,8 +129,7 @@ class disk_host::disk_worker final : public worker, private target {
     auto const held = host_.log_->wide().snapshot();
     if (held && held->at.index == host_.applied_) {
       // A later index needs a commit, and that may need the follower which waits for this snapshot.
-      if (SYNOD_MUTANT(full_snapshot_needs_a_commit, !host_.log_->wide().can_replace_snapshot(),
-                       true)) {
+      if (!host_.log_->wide().can_replace_snapshot()) {
         host_.needs_entry_ = std::exchange(asked_at_, host_.applied_) != host_.applied_;
         return;
       }
@@ -157,8 +152,7 @@ class disk_host::disk_worker final : public worker, private target {
 
   void begin_load(detail::wide_snapshot_info const& whole) {
     // The snapshot must be durable before the records that it replaces are removed.
-    if (SYNOD_MUTANT(load_precedes_the_snapshot, host_.log_->sync().code != errc::ok, false))
-      return;
+    if (host_.log_->sync().code != errc::ok) return;
     auto opened = disk_loader::open(*host_.log_, whole);
     if (host_.log_->failure()) return;
     loaded_ = opened ? machine().restored(opened->state()) : opened.error();
@@ -233,5 +227,3 @@ inline auto disk_host::make_worker(
 }
 
 }  // namespace synod::inline SYNOD_ABI::runtime
-
-#include "synod/base/detail/restore_macros.inc"

@@ -2,8 +2,6 @@
 // A user's database with its optional hooks, and the first exception that has left it.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <algorithm>
 #include <atomic>
 #include <cstdint>
@@ -11,6 +9,7 @@
 #include <functional>
 #include <memory>
 #include <mutex>
+#include <new>
 #include <optional>
 #include <stdexcept>
 #include <string>
@@ -18,11 +17,11 @@
 #include <utility>
 #include <vector>
 
-#include "synod/base/abi.hpp"
 #include "synod/base/compiler.hpp"
-#include "synod/base/error.hpp"
-#include "synod/machine/disk_machine.hpp"
-#include "synod/machine/limit_visitor.hpp"
+#include "synod/base/detail/abi.hpp"
+#include "synod/base/detail/error.hpp"
+#include "synod/machine/detail/disk_machine.hpp"
+#include "synod/machine/detail/limit_visitor.hpp"
 #include "synod/runtime/calls/any_machine.hpp"
 #include "synod/runtime/disk/disk_formats.hpp"
 #include "synod/runtime/disk/disk_outcome.hpp"
@@ -47,6 +46,8 @@ struct database_source {
 class guarded_database {
  public:
   static constexpr std::uint64_t unknown_space = UINT64_MAX;
+  /// Begins the text of such a failure.
+  static constexpr std::string_view out_of_memory = "the database ran out of memory in ";
 
   guarded_database(database_source source, disk_hooks const& optional) noexcept
       : hooks(optional), is_adopted(source.is_adopted), open_(std::move(source.open)) {}
@@ -72,13 +73,18 @@ class guarded_database {
   }
   /// Empty unless `action` throws.
   static std::string failure_of(std::string_view name, auto const& action) noexcept {
+    auto const failed = [name] { return "the database failed in " + std::string{name}; };
     try {
       action();
       return {};
+    } catch (std::bad_array_new_length const& thrown) {
+      return failed() + ": " + thrown.what();
+    } catch (std::bad_alloc const&) {
+      return std::string{out_of_memory}.append(name);
     } catch (std::exception const& thrown) {
-      return "the database failed in " + std::string{name} + ": " + thrown.what();
+      return failed() + ": " + thrown.what();
     } catch (...) {
-      return "the database failed in " + std::string{name};
+      return failed();
     }
   }
   error fail(errc code, std::string text) noexcept {
@@ -94,6 +100,17 @@ class guarded_database {
   bool check(error const& outcome) noexcept {
     if (outcome.code != errc::ok) (void)fail(outcome.code, outcome.what);
     return !has_failed_;
+  }
+  /// In the handler of an exception from a query, which ends only that call.
+  void note_failed_query(std::string_view name) noexcept {
+    std::string why = failure_of(name, [] { throw; });
+    std::lock_guard const lock(mutex_);
+    query_failure_ = std::move(why);
+  }
+  /// The latest since the last call; usually empty.
+  std::string take_query_failure() noexcept {
+    std::lock_guard const lock(mutex_);
+    return std::exchange(query_failure_, {});
   }
   bool has_failed() const noexcept { return has_failed_; }
   /// Its text lives as long as this object.
@@ -170,6 +187,7 @@ class guarded_database {
   std::atomic<bool> has_failed_{false};
   errc code_ = errc::ok;
   std::string text_;
+  std::string query_failure_;
 };
 
 // Set while a call runs: a typed machine cannot have a pointer as a member.
@@ -188,5 +206,3 @@ class database_scope {
 };
 
 }  // namespace synod::inline SYNOD_ABI::runtime
-
-#include "synod/base/detail/restore_macros.inc"

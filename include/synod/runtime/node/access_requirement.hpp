@@ -2,11 +2,9 @@
 // Connects a program that restricts its clients by rules of its own with its node.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <functional>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 
 namespace synod::inline SYNOD_ABI::runtime {
 
@@ -21,5 +19,3 @@ struct access_requirement {
 };
 
 }  // namespace synod::inline SYNOD_ABI::runtime
-
-#include "synod/base/detail/restore_macros.inc"

@@ -2,8 +2,6 @@
 // What a node asks about the requests of remote clients, before it serves them.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <cstddef>
 #include <cstdint>
 #include <span>
@@ -11,10 +9,9 @@
 #include <string_view>
 #include <vector>
 
-#include "synod/base/abi.hpp"
-#include "synod/base/mutant.hpp"
-#include "synod/base/time.hpp"
-#include "synod/machine/context.hpp"
+#include "synod/base/detail/abi.hpp"
+#include "synod/base/detail/time.hpp"
+#include "synod/machine/detail/context.hpp"
 #include "synod/runtime/wire/single_line.hpp"
 #include "synod/service/detail/status_report.hpp"
 
@@ -44,7 +41,7 @@ bool restricts_clients(auto const& o) {
   for (std::string const& name : o.administrators) {
     if (name == "*") return false;
   }
-  return SYNOD_MUTANT(unnamed_clients_administer, o.tls != nullptr, !o.administrators.empty());
+  return o.tls != nullptr;
 }
 
 /// A call is an encoded command or query.
@@ -95,5 +92,3 @@ inline std::string audit_line(std::uint64_t unix_ms, client_identity const& who,
 }
 
 }  // namespace synod::inline SYNOD_ABI::runtime
-
-#include "synod/base/detail/restore_macros.inc"

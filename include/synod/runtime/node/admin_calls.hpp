@@ -5,8 +5,6 @@
 // node of an older release responds `not_understood`.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
@@ -18,14 +16,15 @@
 #include <variant>
 #include <vector>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/machine/detail/append.hpp"
 #include "synod/machine/typed_machine.hpp"
 #include "synod/reflect/decode.hpp"
 #include "synod/runtime/calls/read_barrier.hpp"
 #include "synod/runtime/node/node_list.hpp"
-#include "synod/service/member_status.hpp"
-#include "synod/service/metrics.hpp"
+#include "synod/service/detail/member_status.hpp"
+#include "synod/service/detail/metrics.hpp"
+#include "synod/service/detail/upgrade_status.hpp"
 
 namespace synod::inline SYNOD_ABI::runtime {
 
@@ -46,7 +45,10 @@ struct node_status {
   // From 0.3.0 on:
   std::string shortage{};                  ///< see `shortage_text`
   std::vector<std::uint64_t> protocols{};  ///< for each member; 0 if it is not connected
+  upgrade_status upgrade{};                ///< from protocol 11 on
 };
+/// Responds with `node_status` at once.
+struct finalize_upgrade {};
 /// Responds with `node_status` at once. 0: any node.
 struct move_leader {
   std::uint64_t to = 0;
@@ -63,7 +65,8 @@ struct backup_part {
   std::vector<std::byte> bytes{};
 };
 /// Add requests, and members of responses, at the end.
-using admin_request = std::variant<read_node_status, move_leader, read_backup_part>;
+using admin_request =
+    std::variant<read_node_status, move_leader, read_backup_part, finalize_upgrade>;
 
 inline std::vector<std::byte> with_admin_prefix(auto const& value) {
   auto const prefix = std::as_bytes(std::span{admin_prefix});
@@ -95,6 +98,7 @@ std::optional<T> read_admin_message(std::span<std::byte const> bytes) {
 inline std::string action_of(admin_request const& request) {
   if (auto const* const move = std::get_if<move_leader>(&request))
     return "transfer_leadership to=" + std::to_string(move->to);
+  if (std::holds_alternative<finalize_upgrade>(request)) return "finalize_upgrade";
   return std::holds_alternative<read_backup_part>(request) ? "backup" : "status";
 }
 /// As a typed machine rejects a call.
@@ -144,5 +148,3 @@ node_list missing_for_quorum(node_list const& now, node_list const& next, auto c
 }
 
 }  // namespace synod::inline SYNOD_ABI::runtime
-
-#include "synod/base/detail/restore_macros.inc"

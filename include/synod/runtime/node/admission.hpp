@@ -4,8 +4,6 @@
 // docs/data-safety.md states the rules.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <algorithm>
 #include <cstdint>
 #include <optional>
@@ -13,14 +11,13 @@
 #include <string_view>
 #include <vector>
 
-#include "synod/base/abi.hpp"
-#include "synod/base/mutant.hpp"
-#include "synod/base/time.hpp"
+#include "synod/base/detail/abi.hpp"
+#include "synod/base/detail/time.hpp"
 #include "synod/runtime/node/cluster_history.hpp"
 #include "synod/runtime/node/durable_marks.hpp"
 #include "synod/runtime/node/node_list.hpp"
-#include "synod/wire/peer_hello.hpp"
-#include "synod/wire/peer_options.hpp"
+#include "synod/wire/detail/peer_hello.hpp"
+#include "synod/wire/detail/peer_options.hpp"
 
 namespace synod::inline SYNOD_ABI::runtime {
 
@@ -107,7 +104,7 @@ inline std::optional<adapters::peer_refusal> conflict_between(cluster_history co
   if (own.is_upgraded && other.is_upgraded) return std::nullopt;  // they never compared disks
   for (initial_disk const& each : other.disks) {
     std::uint64_t const known = own.disk_of(each.node).value_or(each.incarnation);
-    if (SYNOD_MUTANT(wiped_disk_is_admitted, known == each.incarnation, true)) continue;
+    if (known == each.incarnation) continue;
     return differ("node " + std::to_string(each.node.value) + " on disk ", each.incarnation, known);
   }
   return std::nullopt;
@@ -117,9 +114,7 @@ inline std::optional<adapters::peer_refusal> conflict_between(cluster_history co
 inline std::optional<adapters::peer_refusal> disk_fault(node_evidence const& owner,
                                                         disk_sighting const& seen) {
   if (seen.disk != owner.disk) {
-    if (SYNOD_MUTANT(wiped_disk_is_admitted, !seen.owns_id, true) ||
-        SYNOD_MUTANT(lagging_peers_reject_generations, owner.generation > *seen.owns_id, false))
-      return std::nullopt;
+    if (!seen.owns_id || owner.generation > *seen.owns_id) return std::nullopt;
     if (*seen.owns_id > owner.generation && owner.has_entries)
       return adapters::refused_for(adapters::hello_refusal::superseded, owner.node.value, 0);
     return adapters::refused_for(adapters::hello_refusal::another_incarnation, owner.disk,
@@ -140,7 +135,7 @@ inline std::optional<adapters::peer_refusal> disk_fault(node_evidence const& own
       owner.boots, [&](boot_evidence const& each) { return each.boot > seen.boot; });
   durable_position held = later != owner.boots.end() ? later->found : current.found;
   if (seen.boot == current.boot) held = owner.position;
-  if (SYNOD_MUTANT(reverted_disk_votes, held >= seen.reached, true)) return std::nullopt;
+  if (held >= seen.reached) return std::nullopt;
   return adapters::peer_refusal{adapters::hello_refusal::lost_state, held.text(),
                                 seen.reached.text()};
 }
@@ -157,7 +152,7 @@ inline admission admit(node_evidence const& self, node_evidence const& peer) {
   std::optional<admission_fault> theirs = disk_fault(peer, self);
   if (theirs && adapters::is_for_a_copy(theirs->reason.why)) return {theirs, {}};
   std::optional<adapters::peer_refusal> conflict = conflict_between(self.history, peer.history);
-  if (SYNOD_MUTANT(histories_mix, !conflict, true)) {
+  if (!conflict) {
     std::optional<admission_fault> const own = disk_fault(self, peer);
     return {theirs ? theirs : own, own};
   }
@@ -165,7 +160,7 @@ inline admission admit(node_evidence const& self, node_evidence const& peer) {
   admission verdict{admission_fault{*conflict, {}}, {}};
   std::uint64_t const known = peer.history.disk_of(self.node).value_or(self.disk);
   bool const is_replaced = known != self.disk && self.history.disk_of(self.node) == self.disk;
-  if (SYNOD_MUTANT(second_history_keeps_serving, self.is_provisional, false)) {
+  if (self.is_provisional) {
     if (is_replaced) {
       verdict.fences = {
           adapters::refused_for(adapters::hello_refusal::another_incarnation, self.disk, known),
@@ -188,5 +183,3 @@ inline admission admit(node_evidence const& self, node_evidence const& peer) {
 }
 
 }  // namespace synod::inline SYNOD_ABI::runtime
-
-#include "synod/base/detail/restore_macros.inc"

@@ -2,13 +2,11 @@
 // A node that has joined a cluster belongs to it for good.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <string>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/runtime/node/node_notes.hpp"
-#include "synod/wire/peer_hello.hpp"
+#include "synod/wire/detail/peer_hello.hpp"
 
 namespace synod::inline SYNOD_ABI::runtime {
 
@@ -22,5 +20,3 @@ bool adopt_founders(any_log& log, auto& transport, std::string const& founders) 
 }
 
 }  // namespace synod::inline SYNOD_ABI::runtime
-
-#include "synod/base/detail/restore_macros.inc"

@@ -1,16 +1,16 @@
 // SPDX-License-Identifier: BSL-1.0
-// The entries that a replica under the divergence alarm rejects (docs/divergence.md).
+// The entries that a replica under the divergence alarm rejects (docs/data-safety.md).
 #pragma once
 
 #include <cstddef>
 #include <span>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/consensus/payload.hpp"
 #include "synod/machine/calls.hpp"
 #include "synod/machine/detail/call_encoding.hpp"
 #include "synod/machine/detail/caller_stamp.hpp"
-#include "synod/machine/session_commands.hpp"
+#include "synod/machine/detail/session_commands.hpp"
 
 namespace synod::inline SYNOD_ABI::runtime {
 

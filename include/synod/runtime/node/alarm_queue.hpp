@@ -2,17 +2,15 @@
 // The timers of a process, with any number of groups, on the one timer of its driver.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <algorithm>
 #include <cstdint>
 #include <functional>
 #include <optional>
 #include <utility>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
+#include "synod/base/detail/time.hpp"
 #include "synod/base/detail/timer_queue.hpp"
-#include "synod/base/time.hpp"
 #include "synod/runtime/node/node_driver.hpp"
 
 namespace synod::inline SYNOD_ABI::runtime {
@@ -87,5 +85,3 @@ class alarm_queue {
 };
 
 }  // namespace synod::inline SYNOD_ABI::runtime
-
-#include "synod/base/detail/restore_macros.inc"

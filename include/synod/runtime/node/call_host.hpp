@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: BSL-1.0
 // Takes calls from any thread to the thread that serves them, and delivers their outcomes.
+// Its names are public; its path is not.
 #pragma once
-
-#include "synod/base/detail/suspend_macros.inc"
 
 #include <atomic>
 #include <cstddef>
@@ -18,16 +17,16 @@
 #include <utility>
 #include <vector>
 
-#include "synod/base/abi.hpp"
-#include "synod/base/contract.hpp"
+#include "synod/base/detail/abi.hpp"
+#include "synod/base/detail/contract.hpp"
 #include "synod/base/detail/linkage.hpp"
 #include "synod/runtime/calls/call_limits.hpp"
 #include "synod/runtime/calls/call_router.hpp"
 #include "synod/runtime/calls/outstanding_calls.hpp"
 #include "synod/runtime/node/node.hpp"
-#include "synod/service/call_target.hpp"
-#include "synod/service/call_type.hpp"
-#include "synod/service/load_metrics.hpp"
+#include "synod/service/detail/call_target.hpp"
+#include "synod/service/detail/call_type.hpp"
+#include "synod/service/detail/load_metrics.hpp"
 
 namespace synod::inline SYNOD_ABI::adapters {
 
@@ -202,5 +201,3 @@ class call_host : public synod::detail::call_target {
 #if !defined(SYNOD_SEPARATE_COMPILATION)
 #include "synod/runtime/node/call_host.ipp"
 #endif
-
-#include "synod/base/detail/restore_macros.inc"

@@ -2,14 +2,12 @@
 // The definitions of runtime/node/call_host.hpp.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <algorithm>
 #include <chrono>
 #include <condition_variable>
 #include <exception>
 #include <mutex>
-#include "synod/machine/session_nodes.hpp"
+#include "synod/machine/detail/session_nodes.hpp"
 #include "synod/runtime/node/call_host.hpp"
 #include "synod/runtime/node/node_list.hpp"
 
@@ -194,5 +192,3 @@ SYNOD_INLINE void call_host::tell() {
 }
 
 }  // namespace synod::inline SYNOD_ABI::adapters
-
-#include "synod/base/detail/restore_macros.inc"

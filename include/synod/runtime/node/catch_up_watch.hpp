@@ -2,17 +2,14 @@
 // Catching up: a leader keeps the log for it, and a follower is not ready until it is done.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <algorithm>
 #include <cstdint>
 #include <string>
 
-#include "synod/base/abi.hpp"
-#include "synod/base/ids.hpp"
-#include "synod/base/mutant.hpp"
-#include "synod/base/time.hpp"
-#include "synod/consensus/log_protocol.hpp"
+#include "synod/base/detail/abi.hpp"
+#include "synod/base/detail/ids.hpp"
+#include "synod/base/detail/time.hpp"
+#include "synod/consensus/detail/log_protocol.hpp"
 #include "synod/replica/log_retention.hpp"
 
 namespace synod::inline SYNOD_ABI::runtime {
@@ -34,7 +31,7 @@ class catch_up_watch {
     auto const chunk = Replica::core_type::chunk_of(message);
     if (chunk && chunk->at.index > node.applied()) {
       commit_ = std::max(commit_, chunk->at.index);
-      phase_ = SYNOD_MUTANT(stays_ready_when_behind, phase::snapshot, phase_);
+      phase_ = phase::snapshot;
       is_far_behind_ = true;
     }
     if (message.commit == log_index{}) return;
@@ -104,7 +101,7 @@ class catch_up_watch {
       take_sample(now);
     } else {
       is_far_behind_ = is_far_behind_ || lag > caught_up_lag;
-      if (SYNOD_MUTANT(stays_ready_when_behind, lag > unready_lag, false)) phase_ = phase::behind;
+      if (lag > unready_lag) phase_ = phase::behind;
     }
   }
 
@@ -117,5 +114,3 @@ class catch_up_watch {
 };
 
 }  // namespace synod::inline SYNOD_ABI::runtime
-
-#include "synod/base/detail/restore_macros.inc"

@@ -2,8 +2,6 @@
 // What is checked of the options of a service and of its clients.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <cstddef>
 #include <cstdint>
 #include <functional>
@@ -14,12 +12,12 @@
 #include <utility>
 #include <vector>
 
-#include "synod/base/abi.hpp"
-#include "synod/base/time.hpp"
+#include "synod/base/detail/abi.hpp"
+#include "synod/base/detail/time.hpp"
 #include "synod/runtime/node/memory_plan.hpp"
 #include "synod/runtime/wire/single_line.hpp"
-#include "synod/service/service_options.hpp"
-#include "synod/wire/peer_address.hpp"
+#include "synod/service/detail/service_options.hpp"
+#include "synod/wire/detail/peer_address.hpp"
 
 namespace synod::inline SYNOD_ABI::runtime {
 
@@ -149,5 +147,3 @@ inline std::shared_ptr<adapters::encryption> open(open_encryption const& tls, bo
 }
 
 }  // namespace synod::inline SYNOD_ABI::runtime
-
-#include "synod/base/detail/restore_macros.inc"

@@ -3,8 +3,6 @@
 // denial and each administrative action.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
@@ -16,8 +14,7 @@
 #include <utility>
 #include <vector>
 
-#include "synod/base/abi.hpp"
-#include "synod/base/mutant.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/base/reply.hpp"
 #include "synod/consensus/payload.hpp"
 #include "synod/machine/detail/caller_stamp.hpp"
@@ -66,7 +63,7 @@ class client_guard {
     std::sort(names.begin(), names.end());
     names.erase(std::unique(names.begin(), names.end()), names.end());
     who->id = fingerprint(names) | caller_bit;
-    who->is_administrator = SYNOD_MUTANT(every_client_administers, !identifies_callers, true);
+    who->is_administrator = !identifies_callers;
     for (std::string const& name : who->names) {
       for (std::string const& listed : administrators) who->is_administrator |= name == listed;
     }
@@ -221,5 +218,3 @@ class client_guard {
 };
 
 }  // namespace synod::inline SYNOD_ABI::runtime
-
-#include "synod/base/detail/restore_macros.inc"

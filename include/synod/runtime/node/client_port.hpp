@@ -2,8 +2,6 @@
 // Accepts remote clients, up to `max_clients` and the limit of open files.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
@@ -15,8 +13,7 @@
 #include <utility>
 #include <vector>
 
-#include "synod/base/abi.hpp"
-#include "synod/base/mutant.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/runtime/node/access_requirement.hpp"
 #include "synod/runtime/node/client_guard.hpp"
 #include "synod/runtime/node/cluster_identity.hpp"
@@ -68,9 +65,7 @@ class client_port final : private link_protocol {
     buffers_.on_excess = [this] { eviction_.set({}); };
   }
 
-  void set_max_bytes(std::uint64_t bytes) noexcept {
-    buffers_.limit = SYNOD_MUTANT(client_buffers_have_no_limit, bytes, buffers_.limit);
-  }
+  void set_max_bytes(std::uint64_t bytes) noexcept { buffers_.limit = bytes; }
   buffer_account const& buffers() const noexcept { return buffers_; }
   void evict(peer_link& link, std::string const& why) {
     link.count_eviction();
@@ -211,5 +206,3 @@ class client_port final : private link_protocol {
 };
 
 }  // namespace synod::inline SYNOD_ABI::runtime
-
-#include "synod/base/detail/restore_macros.inc"

@@ -3,8 +3,6 @@
 // (docs/calls.md).
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
@@ -14,8 +12,7 @@
 #include <utility>
 #include <vector>
 
-#include "synod/base/abi.hpp"
-#include "synod/base/mutant.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/runtime/node/cluster_identity.hpp"
 
 namespace synod::inline SYNOD_ABI::runtime {
@@ -72,14 +69,13 @@ class cluster_choice {
         }
       }
     }
-    return SYNOD_MUTANT(clients_choose_any_cluster, conflict, std::string{});
+    return conflict;
   }
 
   // --- afterwards ---
 
   /// Returns why the server is rejected; otherwise nothing. The choice follows a successor.
   std::string check(std::string const& server, cluster_identity const& shown) {
-    if (SYNOD_MUTANT(clients_mix_clusters, false, true)) return {};
     note_response(server, shown);
     if (shown.is_blank())
       return chosen_ ? "it is not part of the cluster of " + chosen_at_ + " yet" : "";
@@ -105,8 +101,7 @@ class cluster_choice {
   }
   /// Whether a server that was admitted with this identity may stay connected.
   bool is_current(cluster_identity const& shown) const {
-    return !chosen_ || shown.is_blank() || relation(shown, *chosen_) == kinship::same ||
-           SYNOD_MUTANT(clients_mix_clusters, false, true);
+    return !chosen_ || shown.is_blank() || relation(shown, *chosen_) == kinship::same;
   }
 
  private:
@@ -160,7 +155,7 @@ class cluster_choice {
         --lead;
       }
     }
-    return SYNOD_MUTANT(clients_prefer_a_copy, responds && lead >= 0, false);
+    return responds && lead >= 0;
   }
   /// A server of a predecessor that `outnumbers` this cluster; otherwise nothing.
   std::string running_predecessor(cluster_identity const& own) const {
@@ -206,5 +201,3 @@ class cluster_choice {
 };
 
 }  // namespace synod::inline SYNOD_ABI::runtime
-
-#include "synod/base/detail/restore_macros.inc"

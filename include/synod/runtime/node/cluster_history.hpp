@@ -7,17 +7,15 @@
 // the first leader. Two such majorities overlap in a node, which had a different disk in each.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <cstdint>
 #include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/runtime/node/node_notes.hpp"
-#include "synod/wire/peer_address.hpp"
+#include "synod/wire/detail/peer_address.hpp"
 
 namespace synod::inline SYNOD_ABI::runtime {
 
@@ -101,5 +99,3 @@ inline result<cluster_history> open_history(any_log& log, node_id self, bool joi
 }
 
 }  // namespace synod::inline SYNOD_ABI::runtime
-
-#include "synod/base/detail/restore_macros.inc"

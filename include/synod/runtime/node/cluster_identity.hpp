@@ -5,8 +5,6 @@
 // again when it changes.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
@@ -15,7 +13,7 @@
 #include <string>
 #include <vector>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/machine/detail/append.hpp"
 #include "synod/reflect/decode.hpp"
 
@@ -120,5 +118,3 @@ inline kinship kinship_of(cluster_identity const& other, cluster_identity const&
 }
 
 }  // namespace synod::inline SYNOD_ABI::runtime
-
-#include "synod/base/detail/restore_macros.inc"

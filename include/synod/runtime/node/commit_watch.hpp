@@ -2,15 +2,12 @@
 // Ends a leadership that only followers with hung disks keep alive.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <cstddef>
 #include <cstdint>
 
-#include "synod/base/abi.hpp"
-#include "synod/base/mutant.hpp"
-#include "synod/base/time.hpp"
-#include "synod/consensus/log_protocol.hpp"
+#include "synod/base/detail/abi.hpp"
+#include "synod/base/detail/time.hpp"
+#include "synod/consensus/detail/log_protocol.hpp"
 #include "synod/raft/state.hpp"
 #include "synod/raft/transfer.hpp"
 
@@ -40,8 +37,7 @@ class commit_watch {
         node.core().sends_snapshot())
       return;
     node_id const other = successor(node.core(), awaited, core_time);
-    if (SYNOD_MUTANT(hung_followers_keep_the_leader, other != node_id{}, false))
-      node.transfer_leadership(other, now);
+    if (other != node_id{}) node.transfer_leadership(other, now);
   }
 
  private:
@@ -73,9 +69,8 @@ class commit_watch {
     // A voter that is being replaced is better than one that is lagging.
     for (std::size_t place = 0; place < state.member_count(); ++place) {
       group_member const& one = state.in_force.who.members[place];
-      if (SYNOD_MUTANT(stuck_leader_skips_retiring_voters, one.retiring, false) && one.incoming &&
-          place != state.own_place() && is_heard(place) && has_it(place) &&
-          !state.peers[place].is_lagging)
+      if (one.retiring && one.incoming && place != state.own_place() && is_heard(place) &&
+          has_it(place) && !state.peers[place].is_lagging)
         return one.node;
     }
     return longest_log(true);
@@ -87,5 +82,3 @@ class commit_watch {
 };
 
 }  // namespace synod::inline SYNOD_ABI::runtime
-
-#include "synod/base/detail/restore_macros.inc"

@@ -2,15 +2,13 @@
 // Why a service is degraded, in the same words for the status page and for `admin::status`.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <cstddef>
 #include <cstdint>
 #include <string>
 #include <string_view>
 #include <vector>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/service/detail/metrics_writer.hpp"
 
 namespace synod::inline SYNOD_ABI::runtime {
@@ -55,6 +53,10 @@ inline std::string degradation_text(std::vector<std::uint64_t> const& down,
   return causes;
 }
 
+inline void write_readiness(detail::metrics_writer& out, std::string_view unready) {
+  out.add("ready", "Whether /readyz succeeds.", unready.empty() ? 1 : 0);
+}
+
 inline void write_nodes(detail::metrics_writer& out, std::size_t members,
                         std::vector<std::uint64_t> const& down) {
   out.add("nodes", "Members of the service.", members);
@@ -65,5 +67,3 @@ inline void write_nodes(detail::metrics_writer& out, std::size_t members,
 }
 
 }  // namespace synod::inline SYNOD_ABI::runtime
-
-#include "synod/base/detail/restore_macros.inc"

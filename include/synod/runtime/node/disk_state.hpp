@@ -3,8 +3,6 @@
 // compile the implementation, in disk_host.hpp.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <concepts>
 #include <cstddef>
 #include <cstdint>
@@ -14,11 +12,11 @@
 #include <span>
 #include <string>
 
-#include "synod/base/abi.hpp"
-#include "synod/base/error.hpp"
-#include "synod/base/ids.hpp"
+#include "synod/base/detail/abi.hpp"
+#include "synod/base/detail/error.hpp"
+#include "synod/base/detail/ids.hpp"
+#include "synod/base/detail/time.hpp"
 #include "synod/base/result.hpp"
-#include "synod/base/time.hpp"
 #include "synod/consensus/log.hpp"
 #include "synod/machine/sessions.hpp"
 #include "synod/runtime/calls/any_machine.hpp"
@@ -98,6 +96,8 @@ class disk_state : public std::enable_shared_from_this<disk_state> {
   virtual std::string unready() const = 0;
   /// A line for the node's log; usually empty.
   virtual std::string take_news() = 0;
+  /// The same for a warning: a query has thrown.
+  virtual std::string take_warning() = 0;
   /// On the database's volume.
   virtual std::optional<std::uint64_t> available_bytes() const noexcept = 0;
   virtual std::optional<instant> next_deadline() const noexcept = 0;
@@ -139,5 +139,3 @@ disk_state* disk_of([[maybe_unused]] Sessions const& state) noexcept {
 }
 
 }  // namespace synod::inline SYNOD_ABI::runtime
-
-#include "synod/base/detail/restore_macros.inc"

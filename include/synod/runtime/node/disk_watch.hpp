@@ -2,14 +2,12 @@
 // Notices a disk that completes no write.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <cstdint>
 #include <string>
 
-#include "synod/base/abi.hpp"
-#include "synod/base/time.hpp"
-#include "synod/service/load_metrics.hpp"
+#include "synod/base/detail/abi.hpp"
+#include "synod/base/detail/time.hpp"
+#include "synod/service/detail/load_metrics.hpp"
 
 namespace synod::inline SYNOD_ABI::runtime {
 
@@ -46,5 +44,3 @@ class disk_watch {
 };
 
 }  // namespace synod::inline SYNOD_ABI::runtime
-
-#include "synod/base/detail/restore_macros.inc"

@@ -2,8 +2,6 @@
 // Collects state digests and acts on mismatches: warns, raises the alarm or fences the node.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <algorithm>
 #include <cstddef>
 #include <functional>
@@ -13,9 +11,8 @@
 #include <string>
 #include <utility>
 
-#include "synod/base/abi.hpp"
-#include "synod/base/mutant.hpp"
-#include "synod/base/time.hpp"
+#include "synod/base/detail/abi.hpp"
+#include "synod/base/detail/time.hpp"
 #include "synod/runtime/node/node_notes.hpp"
 #include "synod/runtime/node/node_reports.hpp"
 #include "synod/runtime/node/state_check_formats.hpp"
@@ -62,7 +59,7 @@ class divergence_guard {
     } else if (!found_.is_minority) {
       reports_.warn(explanation());
     }
-    return SYNOD_MUTANT(diverged_node_restarts, failure(), error{});
+    return failure();
   }
 
   log_index verified() const noexcept { return verified_; }
@@ -83,7 +80,7 @@ class divergence_guard {
                         : ": the nodes' states differ, and none has a majority. This node rejects "
                           "calls until one has: start the absent nodes, or recover from the state "
                           "that you trust") +
-           " (docs/divergence.md)";
+           " (docs/data-safety.md)";
   }
 
   /// A peer's digest may arrive before this node's.
@@ -117,9 +114,7 @@ class divergence_guard {
       switch (tally_states(each.group, each.digests, each.digests.at(self_))) {
         case state_verdict::open: break;
         case state_verdict::verified: verify(index, each); break;
-        case state_verdict::minority:
-          record({index, SYNOD_MUTANT(minority_keeps_serving, true, false)});
-          break;
+        case state_verdict::minority: record({index, true}); break;
         case state_verdict::disputed:
           if (now >= each.patience || !awaits_voter(each, is_connected)) {
             dispute(index);
@@ -183,5 +178,3 @@ class divergence_guard {
 };
 
 }  // namespace synod::inline SYNOD_ABI::runtime
-
-#include "synod/base/detail/restore_macros.inc"

@@ -4,8 +4,6 @@
 // process that saw them.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <algorithm>
 #include <compare>
 #include <concepts>
@@ -16,10 +14,10 @@
 #include <string>
 #include <vector>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/raft/message.hpp"
-#include "synod/service/any_log.hpp"
-#include "synod/wire/peer_hello.hpp"
+#include "synod/service/detail/any_log.hpp"
+#include "synod/wire/detail/peer_hello.hpp"
 
 namespace synod::inline SYNOD_ABI::runtime {
 
@@ -124,5 +122,3 @@ class durable_marks {
 };
 
 }  // namespace synod::inline SYNOD_ABI::runtime
-
-#include "synod/base/detail/restore_macros.inc"

@@ -2,15 +2,13 @@
 // Tells the operator why a node was fenced, and what to do.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <string>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/runtime/node/node_notes.hpp"
 #include "synod/service/detail/recovery_notes.hpp"
-#include "synod/service/service_options.hpp"
-#include "synod/wire/peer_hello.hpp"
+#include "synod/service/detail/service_options.hpp"
+#include "synod/wire/detail/peer_hello.hpp"
 
 namespace synod::inline SYNOD_ABI::runtime {
 
@@ -60,5 +58,3 @@ inline service_error fence_error(adapters::peer_refusal const& cause, bool has_e
 }
 
 }  // namespace synod::inline SYNOD_ABI::runtime
-
-#include "synod/base/detail/restore_macros.inc"

@@ -2,8 +2,6 @@
 // Decides which group takes or loads a snapshot next, and bounds the logs of a node.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <algorithm>
 #include <cstdint>
 #include <optional>
@@ -11,7 +9,7 @@
 #include <utility>
 #include <vector>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/runtime/node/group_table.hpp"
 #include "synod/runtime/node/snapshot_worker.hpp"
 
@@ -100,8 +98,7 @@ class group_compactor {
   std::uint64_t target() const noexcept { return limit_ - limit_ / 4; }
   static bool needs_worker(Group const& group) noexcept {
     return group.replica().snapshot_to_restore() || (group.disk && group.disk->needs_worker()) ||
-           SYNOD_MUTANT(failed_snapshots_are_forgotten, group.replica().snapshot_needs_retry(),
-                        false);
+           group.replica().snapshot_needs_retry();
   }
   void measure(Group& group) {
     total_ -= std::exchange(group.logged.bytes, group.log_bytes());
@@ -166,5 +163,3 @@ class group_compactor {
 };
 
 }  // namespace synod::inline SYNOD_ABI::runtime
-
-#include "synod/base/detail/restore_macros.inc"

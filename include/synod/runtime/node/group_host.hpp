@@ -3,8 +3,6 @@
 // snapshots, disk space and state checks.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
@@ -12,8 +10,7 @@
 #include <string>
 #include <utility>
 
-#include "synod/base/abi.hpp"
-#include "synod/base/mutant.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/machine/detail/call_name.hpp"
 #include "synod/runtime/node/disk_watch.hpp"
 #include "synod/runtime/node/group_space.hpp"
@@ -54,7 +51,7 @@ class group_host {
   void add(Group& group) {
     groups.add(group);
     group.host = this;
-    group.has_alarm = SYNOD_MUTANT(restart_ends_the_alarm, check.has_alarm(group.id()), false);
+    group.has_alarm = check.has_alarm(group.id());
     groups.touch(group);
   }
   /// The replica is about to be deleted.
@@ -94,8 +91,7 @@ class group_host {
       if (groups.size() > 1 || group.is_busy)
         set_busy(group, group.log().run_at(next(group.replica().applied())).has_value());
       if (group.replica().has_backlog()) {
-        timers_.set_overdue(group.id(), group.timer,
-                            SYNOD_MUTANT(first_groups_take_the_budget, rank_of(group), instant{}));
+        timers_.set_overdue(group.id(), group.timer, rank_of(group));
       } else if (auto const due = group.next_deadline()) {
         timers_.set(group.id(), group.timer, *due, now, groups.size() > 1);
       }
@@ -176,8 +172,7 @@ class group_host {
 
   /// A group whose backlog holds up a renewal goes first, unless another one is starving.
   static instant rank_of(Group& group) noexcept {
-    bool const is_urgent =
-        SYNOD_MUTANT(renewals_wait_for_other_groups, group.replica().has_urgent_backlog(), false);
+    bool const is_urgent = group.replica().has_urgent_backlog();
     return {group.served_at.ns - (is_urgent ? std::min(group.served_at.ns, seconds(2).ns) : 0)};
   }
 
@@ -189,5 +184,3 @@ class group_host {
 };
 
 }  // namespace synod::inline SYNOD_ABI::runtime
-
-#include "synod/base/detail/restore_macros.inc"

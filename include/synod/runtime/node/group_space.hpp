@@ -1,12 +1,10 @@
 // SPDX-License-Identifier: BSL-1.0
-// The disk reserve of a node, and the quota of its groups (docs/limits.md).
+// The disk reserve of a node, and the quota of its groups (docs/capacity.md).
 //
 // Each node reports its quota and its disk headroom to its peers. Commands are admitted by the
 // lowest quota of any connected node, and by the fullest disk among the group's members. Nothing of
 // this is replicated, so settings may differ, and a stopped node blocks nobody.
 #pragma once
-
-#include "synod/base/detail/suspend_macros.inc"
 
 #include <algorithm>
 #include <cstdint>
@@ -15,9 +13,9 @@
 #include <set>
 #include <utility>
 
-#include "synod/base/abi.hpp"
-#include "synod/consensus/progress.hpp"
-#include "synod/replica/snapshots.hpp"
+#include "synod/base/detail/abi.hpp"
+#include "synod/consensus/detail/progress.hpp"
+#include "synod/replica/detail/snapshots.hpp"
 #include "synod/runtime/calls/proposal_filter.hpp"
 #include "synod/runtime/node/group_compactor.hpp"
 #include "synod/runtime/node/memory_watch.hpp"
@@ -69,8 +67,7 @@ class group_space {
   /// Also for a peer that is down, with the default report.
   void receive(node_id peer, space_report const& report) {
     peers_.erase(peer);
-    if (SYNOD_MUTANT(ignores_space_of_peers, report != space_report{}, false))
-      peers_[peer] = report;
+    if (report != space_report{}) peers_[peer] = report;
     measure_at_ = {};
   }
   bool is_disk_full(node_id node) const {
@@ -90,6 +87,9 @@ class group_space {
   bool is_tight(Group const& group) const {
     return std::min(quota_room(group), disk_room(group)) < space_rules::ample || is_log_full(group);
   }
+  bool has_reserve() const noexcept {
+    return keeps_stubs_ || memory.has_reserve(state_bytes_ + unsaved_bytes_);
+  }
   /// Whether the group's leader must wait for a member's snapshot.
   bool holds_proposals(Group const& group) const {
     return memory.holds() || has_signal(group, space_report::log_is_long);
@@ -108,7 +108,7 @@ class group_space {
   /// `filter_proposal`. `others`: bytes in flight that did not pass through here.
   payload admit(Group& group, ticket request, payload entries, auto const& is_allowed,
                 auto const& respond, std::uint64_t others = 0) {
-    if (SYNOD_MUTANT(proposals_ignore_space, !is_tight(group), true)) return entries;
+    if (!is_tight(group)) return entries;
     if (!may_grow(group, others + entries.bytes.size())) {
       entries = filter_proposal(
           entries, group.replica().machine(), is_allowed,
@@ -125,12 +125,11 @@ class group_space {
   payload pace(Group& group, ticket request, payload entries, flow_id flow, auto const& is_allowed,
                auto const& respond) {
     space_usage& used = group.space;
-    if (SYNOD_MUTANT(growth_outruns_measurements, !is_paced(group), true) || entries.entries == 0 ||
-        flow == flow_id::urgent() ||
+    if (!is_paced(group) || entries.entries == 0 || flow == flow_id::urgent() ||
         used.pacer.allowance(quota_, used.saved.bytes) > used.saved.unsaved + space_rules::ample)
       return entries;
     auto const& sessions = group.replica().machine();
-    if (SYNOD_MUTANT(proposals_ignore_space, used.saved.bytes >= quota_, false)) {
+    if (used.saved.bytes >= quota_) {
       return filter_proposal(
           entries, sessions, is_allowed, [&](std::uint64_t) { return decide(group, 0); }, respond);
     }
@@ -180,8 +179,7 @@ class group_space {
 
   /// At the end of each turn in which the replica was used.
   void update(Group& group, instant now) {
-    if (SYNOD_MUTANT(database_volume_is_ignored, group.disk && settings_.disk_reserve_bytes != 0,
-                     false))
+    if (group.disk && settings_.disk_reserve_bytes != 0)
       database_available_ = group.disk->available_bytes();
     space_usage& used = group.space;
     log_index const applied = group.replica().applied();
@@ -236,7 +234,7 @@ class group_space {
   /// After the `update`s of a turn. Asking the file system costs a system call.
   void turn(instant now) {
     bool const was_at_cap = memory.is_at_cap();
-    memory.turn(state_bytes_, now);
+    memory.turn(groups_.size(), state_bytes_, now);
     std::uint64_t const own_quota = space_rules::lower_quota(
         settings_.quota_bytes,
         keeps_stubs_ ? 0
@@ -247,8 +245,7 @@ class group_space {
     unsaved_at_measure_ = unsaved_bytes_;
     std::uint64_t const old_quota = std::exchange(quota_, own_quota);
     for (auto const& [id, report] : peers_) {
-      if (SYNOD_MUTANT(outsiders_set_the_quota, environment_.is_member(id), true))
-        quota_ = space_rules::lower_quota(quota_, report.quota);
+      if (environment_.is_member(id)) quota_ = space_rules::lower_quota(quota_, report.quota);
     }
     compactor_.set_budget(std::min(measure_disk(), memory.log_budget(compactor_.log_bytes(), now)));
     if (quota_ != old_quota || (is_waiting() && now >= review_at_)) {
@@ -313,9 +310,7 @@ class group_space {
   std::uint64_t quota_room(Group const& group) const noexcept {
     space_usage const& used = group.space;
     if (quota_ == 0 || !group.has_quota()) return space_rules::unlimited;
-    if (SYNOD_MUTANT(lagging_database_admits, group.disk && !group.leads(), false) &&
-        has_signal(group, space_report::at_quota))
-      return 0;
+    if (group.disk && !group.leads() && has_signal(group, space_report::at_quota)) return 0;
     return used.reported ? space_rules::minus(quota_, *used.reported)
                          : space_rules::quota_room(quota_, used.saved.bytes, used.saved.unsaved);
   }
@@ -394,7 +389,7 @@ class group_space {
     slack_ = space_rules::minus(*available_, required_);
     std::uint64_t const budget = space_rules::log_budget(groups_.size() == 1 ? next : largest,
                                                          slack_ / settings_.log_overhead);
-    return SYNOD_MUTANT(log_outgrows_the_disk, budget, space_rules::unlimited);
+    return budget;
   }
   void review(Group& group, instant now) {
     space_usage& used = group.space;
@@ -427,8 +422,7 @@ class group_space {
           sent += 1 + peer.snapshot_offset();
       }
       if (std::exchange(used.sent_bytes, sent) < sent) used.transfer_stalls_at = now + seconds(15);
-      bool const sends =
-          SYNOD_MUTANT(quota_restarts_transfers, group.replica().core().sends_snapshot(), false);
+      bool const sends = group.replica().core().sends_snapshot();
       bool const is_live = sends && sent != 0 && now < used.transfer_stalls_at;
       used.saved.is_being_sent = sends && !is_live;
       return is_live;
@@ -492,5 +486,3 @@ class group_space {
 };
 
 }  // namespace synod::inline SYNOD_ABI::runtime
-
-#include "synod/base/detail/restore_macros.inc"

@@ -2,8 +2,6 @@
 // The groups of a node, and what their shared services need from the node.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <cstddef>
 #include <cstdint>
 #include <optional>
@@ -12,8 +10,8 @@
 #include <utility>
 #include <vector>
 
-#include "synod/base/abi.hpp"
-#include "synod/base/contract.hpp"
+#include "synod/base/detail/abi.hpp"
+#include "synod/base/detail/contract.hpp"
 #include "synod/runtime/node/divergence_guard.hpp"
 #include "synod/runtime/node/node_reports.hpp"
 #include "synod/runtime/node/space_rules.hpp"
@@ -121,5 +119,3 @@ class group_table {
 };
 
 }  // namespace synod::inline SYNOD_ABI::runtime
-
-#include "synod/base/detail/restore_macros.inc"

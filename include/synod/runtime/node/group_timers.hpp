@@ -2,13 +2,11 @@
 // The deadlines of all replicas of a node.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <algorithm>
 #include <cstdint>
 #include <utility>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/base/detail/timer_queue.hpp"
 #include "synod/runtime/node/group_table.hpp"
 
@@ -69,5 +67,3 @@ class group_timers {
 };
 
 }  // namespace synod::inline SYNOD_ABI::runtime
-
-#include "synod/base/detail/restore_macros.inc"

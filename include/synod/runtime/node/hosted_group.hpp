@@ -2,8 +2,6 @@
 // One replica in a `group_host`.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <algorithm>
 #include <concepts>
 #include <cstddef>
@@ -15,13 +13,13 @@
 #include <type_traits>
 #include <utility>
 
-#include "synod/base/abi.hpp"
-#include "synod/base/mutant.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/raft/snapshot.hpp"
 #include "synod/replica/replica.hpp"
 #include "synod/runtime/calls/any_machine.hpp"
 #include "synod/runtime/node/alarm_filter.hpp"
 #include "synod/runtime/node/catch_up_watch.hpp"
+#include "synod/runtime/node/cluster_clock.hpp"
 #include "synod/runtime/node/commit_watch.hpp"
 #include "synod/runtime/node/disk_state.hpp"
 #include "synod/runtime/node/group_host.hpp"
@@ -42,6 +40,7 @@ namespace synod::inline SYNOD_ABI::runtime {
 /// | `now`, `on_progress`                      | the clock; a worker has changed the replica    |
 /// | `make_hasher`, `make_worker(target)`      | work in the background; the worker may be null |
 /// | `peers`, `has_peers`, `send_check`        | the state check's messages                     |
+/// | `clock`, `may_log_dates`                  | a `cluster_clock`; whether all nodes read them |
 /// | `knows_state_check`, `has_replica_on`     | see `state_check` and `group_space`            |
 ///
 /// It may also hide the public members that are marked as defaults.
@@ -106,6 +105,14 @@ class hosted_group {
       return group.host != nullptr ? &group.host->budget : nullptr;
     }
     instant lease_clock() const noexcept { return group.lease_clock(); }
+    synod::detail::date_use synod_date_use() const noexcept { return group.features_.dates; }
+    std::optional<std::uint64_t> synod_date(instant now) const noexcept {
+      if (!group.replica_) return 0;  // it is recovering
+      if (!group.may_log_dates()) return std::nullopt;
+      auto const& members = group.replica().core().observe().in_force.who.members;
+      auto const voters = std::ranges::count_if(members, &group_member::votes);
+      return group.clock().unix_ms(now, static_cast<std::size_t>(voters));
+    }
     runtime::disk_state* synod_database() const noexcept
       requires may_be_on_disk
     {
@@ -172,8 +179,15 @@ class hosted_group {
   log_type const& log() const noexcept { return store_; }
   /// Otherwise it takes no snapshots, and its log is never compacted.
   bool is_saveable() const noexcept { return features_.is_saveable; }
+  bool uses_dates() const noexcept { return features_.dates != synod::detail::date_use::none; }
   bool leads() const noexcept { return replica_->core().leadership().leads; }
   std::optional<node_id> leader() const noexcept { return replica_->core().leadership().leader; }
+  /// 0 unless this replica leads.
+  std::uint64_t uncommitted_entries() const noexcept {
+    if (!replica_ || !leads()) return 0;
+    auto const& state = replica_->core().observe();
+    return state.log.last().index.value - state.commit.value;
+  }
   /// For reports. The log does not record idle time, so this adds the local time that has passed
   /// since the replicated time last moved.
   instant estimated_time(instant now) const noexcept {
@@ -182,12 +196,11 @@ class hosted_group {
   }
   /// Such a replica is not promoted, and leads only until another can.
   bool is_lagging() const noexcept {
-    if (SYNOD_MUTANT(loading_node_leads, !replica_, true)) return false;
-    if (SYNOD_MUTANT(loading_leader_forgets_commits, false, true)) return false;
+    if (!replica_) return false;
     return catch_up_.is_lagging(*replica_) || (disk && disk->is_stalled());
   }
   void set_alarm(bool is_raised, instant now) noexcept {
-    has_alarm = SYNOD_MUTANT(alarm_keeps_serving, is_raised, false);
+    has_alarm = is_raised;
     withholds_response_ = false;
     resume(now);
   }
@@ -242,8 +255,9 @@ class hosted_group {
     if constexpr (std::same_as<state_type, runtime::any_machine>) {
       // A few thousand elements are quick to count, however long their strings are.
       Machine const& state = replica_->machine();
+      synod::detail::overhead_count few{.budget = 0};
       if (!disk && features_.is_typed && state.open_sessions() < 256 &&
-          state.inner().synod_memory_overhead() < space_rules::mib &&
+          state.inner().synod_memory_overhead(few) < space_rules::mib &&
           state.inner().saves_within(space.next_snapshot() + 2 * space_rules::mib)) {
         std::vector<std::byte> own;
         Machine::history_access::save_own(state, own);
@@ -257,14 +271,16 @@ class hosted_group {
   }
 
   /// A follower whose database is far behind drops appends, as one with a hung disk does. During a
-  /// load it takes them: the leader might not keep them for so long. `weight`: see `node_driver`.
+  /// load it takes them, since the leader might not keep them for so long, unless the load has
+  /// stalled or memory is limited. `weight`: see `node_driver`.
   bool lacks_room_for(auto const& message, std::uint64_t weight) const noexcept {
     if (!disk || !replica_ || message.type != raft::message_type::append) return false;
-    log_index const applied = replica_->applied();
+    log_index first = next(replica_->applied());
+    if (disk->is_stalled() || (host != nullptr && host->settings.memory_bytes != 0))
+      first = std::max(first, next(store_.base().index));
     log_index const commit = replica_->core().commit();
-    return SYNOD_MUTANT(backlog_has_no_limit, applied < commit, false) &&
-           store_.run_at(next(applied)) && store_.run_at(commit) &&
-           weight * store_.bytes_of(next(applied), commit) >
+    return first <= commit && store_.run_at(first) && store_.run_at(commit) &&
+           weight * store_.bytes_of(first, commit) >
                std::max(max_held_bytes_, 16 * space_rules::mib);
   }
 
@@ -277,6 +293,9 @@ class hosted_group {
   static bool serves_under_alarm(std::span<std::byte const>) noexcept { return false; }
   static node_id node_of(node_id member) noexcept { return member; }
   static bool has_quota() noexcept { return true; }
+  static synod::detail::date_use date_use_of(Machine const& initial) noexcept {
+    return synod::detail::features_of(initial).dates;
+  }
   /// Null unless the member is connected.
   static link_lanes const* link_to(node_id) noexcept { return nullptr; }
   static bool may_campaign(Core const&) noexcept { return true; }
@@ -297,7 +316,7 @@ class hosted_group {
     instant const time = replica_->machine().now();
     if (!last_time_ || last_time_->replicated != time) last_time_ = time_change{time, now};
     catch_up_.set_spare_disk(spare_disk);
-    catch_up_.turn(*replica_, SYNOD_MUTANT(sleep_hides_lag, now, core_time), core_time);
+    catch_up_.turn(*replica_, now, core_time);
     if (is_lagging()) {
       yield_.turn(*replica_, host->settings.election_timeout, self().now());
     } else {
@@ -333,6 +352,7 @@ class hosted_group {
   error start_replica(typename Core::options const& core, replica_options options, Machine initial,
                       instant now) {
     features_ = synod::detail::features_of(initial);
+    features_.dates = self().date_use_of(initial);
     if (auto* const database = runtime::disk_of(initial)) {
       disk = database->shared_from_this();
       options.snapshot_in_place_bytes = 0;
@@ -346,8 +366,7 @@ class hosted_group {
       };
     }
     if constexpr (requires { store_.wide().resume_snapshot(); }) {
-      if (SYNOD_MUTANT(restart_ends_the_transfer, true, false))
-        partial_snapshot_ = store_.wide().resume_snapshot();
+      partial_snapshot_ = store_.wide().resume_snapshot();
     }
     events_.emplace(events{self()});
     auto started =
@@ -417,9 +436,8 @@ class hosted_group {
 
   /// No command prompts a check any more, but other members may form a majority.
   SYNOD_NOINLINE void applied_under_alarm(std::span<std::byte const> entry) noexcept {
-    withholds_response_ = SYNOD_MUTANT(alarm_responds_to_logged_commands,
-                                       runtime::is_blocked_by_alarm(self(), entry), false);
-    if (SYNOD_MUTANT(alarm_outlives_its_members, entry.empty(), false)) check.is_unchecked = true;
+    withholds_response_ = runtime::is_blocked_by_alarm(self(), entry);
+    if (entry.empty()) check.is_unchecked = true;
   }
   void note_size(std::uint64_t bytes) noexcept {
     space.measured_index = *std::exchange(measures_at_, std::nullopt);
@@ -434,13 +452,11 @@ class hosted_group {
         !is_saveable())
       return false;
     log_index const last = Machine::history_access::last_unrepeatable(replica_->machine());
-    return SYNOD_MUTANT(newcomers_outrun_the_snapshot, append.position.index < last, false) &&
-           !raft::votes_in(state.in_force.who, to);
+    return append.position.index < last && !raft::votes_in(state.in_force.who, to);
   }
   /// Such a follower gets no heartbeats. If commits need it, another leader must serve it.
   bool waits_in_vain(node_id follower) const noexcept {
-    return disk && awaits_full_snapshot_.contains(follower) && leads() &&
-           SYNOD_MUTANT(hung_snapshot_keeps_the_leader, disk->is_full_overdue(), false);
+    return disk && awaits_full_snapshot_.contains(follower) && leads() && disk->is_full_overdue();
   }
   bool has_open_transfer() const noexcept {
     auto const& state = replica_->core().observe();
@@ -452,8 +468,7 @@ class hosted_group {
   }
   /// As soon as there is one. By the core's next attempt, a stub may have replaced it.
   void send_full_snapshots() noexcept {
-    if (SYNOD_MUTANT(full_snapshot_waits_for_the_core, !leads(), true))
-      awaits_full_snapshot_.clear();
+    if (!leads()) awaits_full_snapshot_.clear();
     if (awaits_full_snapshot_.empty() || !disk->request_full_snapshot()) return;
     auto const whole = store_.snapshot();
     snapshot_chunk const first = raft::chunk_at(0, *whole, replica_->settings().max_batch_bytes);
@@ -486,5 +501,3 @@ class hosted_group {
 };
 
 }  // namespace synod::inline SYNOD_ABI::runtime
-
-#include "synod/base/detail/restore_macros.inc"

@@ -2,16 +2,14 @@
 // Reports where a node's initial state differs from what the log has recorded.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <cstdint>
 #include <map>
 #include <string>
 #include <vector>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
+#include "synod/machine/detail/limit_visitor.hpp"
 #include "synod/machine/detail/session_history.hpp"
-#include "synod/machine/limit_visitor.hpp"
 
 namespace synod::inline SYNOD_ABI::runtime {
 
@@ -57,5 +55,3 @@ class initial_state_check {
 };
 
 }  // namespace synod::inline SYNOD_ABI::runtime
-
-#include "synod/base/detail/restore_macros.inc"

@@ -2,8 +2,6 @@
 // Saves and restores a large machine beside the loop of its replica, on any driver.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
@@ -14,13 +12,12 @@
 #include <utility>
 #include <vector>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/base/detail/backoff.hpp"
-#include "synod/base/mutant.hpp"
+#include "synod/base/detail/time.hpp"
 #include "synod/base/result.hpp"
-#include "synod/base/time.hpp"
 #include "synod/consensus/log.hpp"
-#include "synod/replica/snapshots.hpp"
+#include "synod/replica/detail/snapshots.hpp"
 #include "synod/runtime/node/snapshot_buffer.hpp"
 #include "synod/runtime/node/snapshot_worker.hpp"
 
@@ -110,7 +107,7 @@ class large_snapshots {
   }
   static bool needs_retry([[maybe_unused]] auto const& of) noexcept {
     if constexpr (requires { of.snapshot_needs_retry(); }) {
-      return SYNOD_MUTANT(failed_snapshots_are_forgotten, of.snapshot_needs_retry(), false);
+      return of.snapshot_needs_retry();
     }
     return false;
   }
@@ -122,8 +119,7 @@ class large_snapshots {
   /// No faster than the disk takes it.
   template <class Log>
   void read_saved(Log const& log) {
-    if (SYNOD_MUTANT(saves_faster_than_the_disk, log.unwritten_snapshot_parts() < 16, true))
-      saving_->read();
+    if (log.unwritten_snapshot_parts() < 16) saving_->read();
   }
 
   /// A part a turn.
@@ -196,5 +192,3 @@ class background_snapshots final : public snapshot_worker {
 };
 
 }  // namespace synod::inline SYNOD_ABI::runtime
-
-#include "synod/base/detail/restore_macros.inc"

@@ -5,11 +5,10 @@
 #include <initializer_list>
 #include <optional>
 
-#include "synod/base/abi.hpp"
-#include "synod/base/ids.hpp"
-#include "synod/base/mutant.hpp"
-#include "synod/base/time.hpp"
-#include "synod/consensus/log_protocol.hpp"
+#include "synod/base/detail/abi.hpp"
+#include "synod/base/detail/ids.hpp"
+#include "synod/base/detail/time.hpp"
+#include "synod/consensus/detail/log_protocol.hpp"
 
 namespace synod::inline SYNOD_ABI::runtime {
 
@@ -48,8 +47,7 @@ class leadership_yield {
     // A voter that is being replaced comes last.
     for (bool const may_retire : {false, true}) {
       for (group_member const& one : node.core().members().who.members) {
-        if (!one.incoming ||
-            (one.retiring && SYNOD_MUTANT(yields_to_no_retiring_voter, !may_retire, true)) ||
+        if (!one.incoming || (one.retiring && !may_retire) ||
             one.node == node.core().leadership().leader || !node.core().keeps_up(one.node, now))
           continue;
         node.transfer_leadership(one.node, now);

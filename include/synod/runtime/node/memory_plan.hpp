@@ -1,15 +1,13 @@
 // SPDX-License-Identifier: BSL-1.0
-// Divides `memory_bytes` among the state, the logs and the clients of a node (docs/memory.md).
+// Divides `memory_bytes` among the state, the logs and the clients of a node (docs/capacity.md).
 #pragma once
-
-#include "synod/base/detail/suspend_macros.inc"
 
 #include <algorithm>
 #include <cstdint>
 #include <cstdlib>
 #include <string>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/service/detail/service_error.hpp"
 
 namespace synod::inline SYNOD_ABI::runtime {
@@ -37,6 +35,12 @@ class memory_plan {
   static constexpr memory_share sessions{1024, 10, 3 << 10};
   static constexpr memory_share connections(bool has_tls) noexcept {
     return {256, 30, (has_tls ? 24U : 6U) << 10};
+  }
+
+  /// The part of the state's allowance that so many empty replicas take. The first 1,024 are in
+  /// `base_bytes`. Each needs about 10 KiB, and the allowance exists twice.
+  static constexpr std::uint64_t replica_overhead(std::uint64_t replicas) noexcept {
+    return (std::max<std::uint64_t>(replicas, 1024) - 1024) * (5 << 10);
   }
 
   /// 0: there is no limit, and `fit` does nothing.
@@ -77,6 +81,11 @@ class memory_plan {
     fit("`max_clients`", options.max_clients, options.max_clients == usual.max_clients,
         connections(options.tls != nullptr));
   }
+  /// They must leave the state the allowance that it has in the least memory.
+  void fit_replicas(std::uint64_t replicas) {
+    std::uint64_t bytes = replica_overhead(replicas) + (least_bytes - base_bytes) / 4;
+    fit("`shards`", bytes, false, state);
+  }
   /// A state that is merely over its quota must start, so that data can be deleted. So must any
   /// state in the memory that it ran in: `last_size` is the `size_note` of the previous run.
   void fit_stored(std::uint64_t snapshot_bytes, std::string const& last_size = {}) {
@@ -109,5 +118,3 @@ class memory_plan {
 };
 
 }  // namespace synod::inline SYNOD_ABI::runtime
-
-#include "synod/base/detail/restore_macros.inc"

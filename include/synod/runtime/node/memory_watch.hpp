@@ -1,17 +1,15 @@
 // SPDX-License-Identifier: BSL-1.0
-// The cap on the logs of a node, and the quota that its memory allows (docs/memory.md).
+// The cap on the logs of a node, and the quota that its memory allows (docs/capacity.md).
 #pragma once
-
-#include "synod/base/detail/suspend_macros.inc"
 
 #include <algorithm>
 #include <cstdint>
 #include <optional>
 #include <utility>
 
-#include "synod/base/abi.hpp"
-#include "synod/base/mutant.hpp"
-#include "synod/base/time.hpp"
+#include "synod/base/detail/abi.hpp"
+#include "synod/base/detail/time.hpp"
+#include "synod/reflect/detail/memory_overhead.hpp"
 #include "synod/runtime/node/group_table.hpp"
 #include "synod/runtime/node/memory_plan.hpp"
 #include "synod/runtime/node/node_driver.hpp"
@@ -27,9 +25,10 @@ struct memory_usage {
   std::uint64_t excused =
       0;  ///< without `memory_bytes`: logged while a transfer held snapshots back
   std::uint64_t overhead = 0;  ///< of the state, beyond its saved size
-  instant estimate_at;
-  std::uint64_t estimated_after = 0;  ///< in units of 64 KiB of log
-  bool has_failed = false;            ///< since its last snapshot
+  instant count_at;
+  std::uint64_t counted_after = 0;   ///< a value of `applied`
+  std::uint64_t count_interval = 0;  ///< in bytes of log
+  bool has_failed = false;           ///< since its last snapshot
 };
 
 /// At the cap, commands wait for the snapshot. They are rejected if that fails or takes too long.
@@ -57,13 +56,7 @@ class memory_watch {
     if (has_limit()) {
       used.applied = bytes_in({}, node.applied());
       used.log = used.applied + bytes_in(node.applied(), node.core().commit());
-      if constexpr (requires { node.machine().inner().synod_memory_overhead(); }) {
-        if (now >= used.estimate_at || used.applied >> 16 != used.estimated_after) {
-          used.estimate_at = now + space_rules::update_interval;
-          used.estimated_after = used.applied >> 16;
-          used.overhead = node.machine().inner().synod_memory_overhead();
-        }
-      }
+      count_overhead(node.machine().inner(), used, now);
     } else {
       std::uint64_t const unsaved = bytes_in(saved, node.applied());
       if (is_saved_anew) used.excused = 0;
@@ -78,14 +71,15 @@ class memory_watch {
   void forget(memory_usage const& used) noexcept { count(used, ~std::uint64_t{0}); }
 
   /// `state_bytes` covers all groups.
-  void turn(std::uint64_t state_bytes, instant now) noexcept {
+  void turn(std::uint64_t groups, std::uint64_t state_bytes, instant now) noexcept {
+    groups_ = groups;
     std::uint64_t const shared =
         settings_.max_log_bytes < space_rules::unlimited / 16 ? 2 * settings_.max_log_bytes : 0;
     cap_ = has_limit()
                ? plan().limit(memory_plan::logs)
                : 64 * space_rules::mib + shared + (failed_ != 0 ? state_bytes / 2 : state_bytes);
     cap_ /= driver_.log_weight();
-    if (SYNOD_MUTANT(logs_have_no_cap, log_ < cap_, true)) {
+    if (log_ < cap_) {
       at_cap_since_.reset();
     } else if (!at_cap_since_) {
       at_cap_since_ = now;
@@ -126,9 +120,13 @@ class memory_watch {
 
   /// For the saved states of all groups. It moves in steps, so that reports are rare.
   std::uint64_t total_quota() const noexcept {
-    std::uint64_t const allowance = plan().limit(memory_plan::state) / (settings_.has_disk ? 1 : 2);
-    std::uint64_t const step = 1 + allowance / 64;
-    return space_rules::minus(allowance, overhead_ / step * step);
+    std::uint64_t const step = 1 + allowance() / 64;
+    return space_rules::minus(allowance(), overhead() / step * step);
+  }
+  /// Leases, locks, registrations and receives are allowed at the quota, because consumers need
+  /// them to free space. Beyond this reserve, they count as any command that adds data.
+  bool has_reserve(std::uint64_t state_bytes) const noexcept {
+    return !has_limit() || state_bytes + overhead() < allowance() / 4 * 5 + 4 * space_rules::mib;
   }
   /// For each of so many groups; 0: none. Each may cross it by one command, so their sum counts
   /// too.
@@ -140,6 +138,25 @@ class memory_watch {
 
  private:
   memory_plan plan() const noexcept { return memory_plan{settings_.memory_bytes}; }
+  std::uint64_t allowance() const noexcept {
+    return plan().limit(memory_plan::state) / (settings_.has_disk ? 1 : 2);
+  }
+  std::uint64_t overhead() const noexcept {
+    return overhead_ + memory_plan::replica_overhead(groups_);
+  }
+  /// The more elements a count visits, the later the next one is due.
+  static void count_overhead(auto const& state, memory_usage& used, instant now) noexcept {
+    synod::detail::overhead_count walk;
+    if constexpr (requires { state.synod_memory_overhead(walk); }) {
+      if (now < used.count_at && used.applied >= used.counted_after &&
+          used.applied - used.counted_after < used.count_interval)
+        return;
+      used.overhead = state.synod_memory_overhead(walk);
+      used.count_at = now + std::max(space_rules::update_interval, duration{4000 * walk.visits});
+      used.counted_after = used.applied;
+      used.count_interval = std::max<std::uint64_t>(64 << 10, 8 * walk.visits);
+    }
+  }
   void count(memory_usage const& used, std::uint64_t sign) noexcept {
     log_ += sign * used.log;
     applied_ += sign * used.applied;
@@ -149,6 +166,7 @@ class memory_watch {
 
   host_settings const& settings_;
   node_driver const& driver_;
+  std::uint64_t groups_ = 0;
   std::uint64_t log_ = 0;
   std::uint64_t applied_ = 0;
   std::uint64_t overhead_ = 0;
@@ -162,5 +180,3 @@ class memory_watch {
 };
 
 }  // namespace synod::inline SYNOD_ABI::runtime
-
-#include "synod/base/detail/restore_macros.inc"

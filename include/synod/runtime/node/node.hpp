@@ -2,19 +2,17 @@
 // A node of a plain or a sharded service, without I/O. The Asio host and the simulators run it.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <cstdint>
 #include <exception>
 #include <functional>
 #include <string>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/runtime/node/alarm_queue.hpp"
 #include "synod/service/detail/scheduler.hpp"
 #include "synod/service/detail/service_error.hpp"
 #include "synod/service/detail/status_report.hpp"
-#include "synod/wire/encryption.hpp"
+#include "synod/wire/detail/encryption.hpp"
 
 namespace synod::inline SYNOD_ABI::runtime {
 
@@ -93,5 +91,3 @@ class node {
 };
 
 }  // namespace synod::inline SYNOD_ABI::runtime
-
-#include "synod/base/detail/restore_macros.inc"

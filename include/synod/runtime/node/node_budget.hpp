@@ -2,17 +2,15 @@
 // The `turn_budget` that all replicas of a node share.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <span>
 
-#include "synod/base/abi.hpp"
-#include "synod/replica/turn_budget.hpp"
+#include "synod/base/detail/abi.hpp"
+#include "synod/replica/detail/turn_budget.hpp"
 #include "synod/runtime/node/node_driver.hpp"
-#include "synod/service/load_metrics.hpp"
+#include "synod/service/detail/load_metrics.hpp"
 
 namespace synod::inline SYNOD_ABI::runtime {
 
@@ -42,5 +40,3 @@ class node_budget final : public turn_budget {
 };
 
 }  // namespace synod::inline SYNOD_ABI::runtime
-
-#include "synod/base/detail/restore_macros.inc"

@@ -2,8 +2,6 @@
 // What a node needs from its environment. The Asio adapter and the simulator implement it.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <cstddef>
 #include <cstdint>
 #include <memory>
@@ -11,11 +9,11 @@
 #include <span>
 #include <string>
 
-#include "synod/base/abi.hpp"
-#include "synod/base/time.hpp"
+#include "synod/base/detail/abi.hpp"
+#include "synod/base/detail/time.hpp"
 #include "synod/runtime/wire/peer_link.hpp"
 #include "synod/service/detail/service_error.hpp"
-#include "synod/wire/peer_address.hpp"
+#include "synod/wire/detail/peer_address.hpp"
 
 namespace synod::inline SYNOD_ABI::runtime {
 
@@ -67,7 +65,7 @@ class node_driver {
   virtual instant time_after(std::span<std::byte const>) noexcept { return now(); }
   /// Also counts the time during which the computer is suspended.
   virtual instant lease_clock() const noexcept { return now(); }
-  /// Only for people. 0 in a simulation.
+  /// The wall clock, which may be wrong.
   virtual std::uint64_t unix_ms() const noexcept { return 0; }
   /// A simulation counts each byte of a log this often, so that short runs reach the cap.
   virtual std::uint64_t log_weight() const noexcept { return 1; }
@@ -83,5 +81,3 @@ class node_driver {
 };
 
 }  // namespace synod::inline SYNOD_ABI::runtime
-
-#include "synod/base/detail/restore_macros.inc"

@@ -2,8 +2,6 @@
 // Parses changes to the settings of nodes: "1/zone=a/weight=2,2=10.0.0.9:7379/learner".
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <algorithm>
 #include <charconv>
 #include <cstddef>
@@ -13,8 +11,8 @@
 #include <string_view>
 #include <vector>
 
-#include "synod/base/abi.hpp"
-#include "synod/wire/peer_address.hpp"
+#include "synod/base/detail/abi.hpp"
+#include "synod/wire/detail/peer_address.hpp"
 
 namespace synod::inline SYNOD_ABI::runtime {
 
@@ -90,5 +88,3 @@ inline std::optional<std::string> parse_node_edits(std::string_view list,
 }
 
 }  // namespace synod::inline SYNOD_ABI::runtime
-
-#include "synod/base/detail/restore_macros.inc"

@@ -2,8 +2,6 @@
 // What follows from a list of nodes: the next one, the changes that lead to it, and who is to lead.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <algorithm>
 #include <cstddef>
 #include <optional>
@@ -11,13 +9,13 @@
 #include <string>
 #include <vector>
 
-#include "synod/base/abi.hpp"
-#include "synod/base/ids.hpp"
+#include "synod/base/detail/abi.hpp"
+#include "synod/base/detail/ids.hpp"
+#include "synod/consensus/detail/log_protocol.hpp"
 #include "synod/consensus/log.hpp"
-#include "synod/consensus/log_protocol.hpp"
-#include "synod/machine/session_nodes.hpp"
+#include "synod/machine/detail/session_nodes.hpp"
 #include "synod/quorum/membership.hpp"
-#include "synod/wire/peer_address.hpp"
+#include "synod/wire/detail/peer_address.hpp"
 
 namespace synod::inline SYNOD_ABI::runtime {
 
@@ -180,5 +178,3 @@ node_id preferred_leader(node_list const& nodes, node_id leader, CouldLead&& cou
 }
 
 }  // namespace synod::inline SYNOD_ABI::runtime
-
-#include "synod/base/detail/restore_macros.inc"

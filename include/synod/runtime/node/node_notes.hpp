@@ -9,11 +9,10 @@
 #include <string_view>
 #include <system_error>
 
-#include "synod/base/abi.hpp"
-#include "synod/base/mutant.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/base/result.hpp"
 #include "synod/runtime/node/node_list.hpp"
-#include "synod/service/any_log.hpp"
+#include "synod/service/detail/any_log.hpp"
 
 namespace synod::inline SYNOD_ABI::runtime {
 
@@ -79,7 +78,7 @@ inline bool note_arrival(any_log& log, node_id peer, bool has_same_disk) {
   auto const disk = noted_incarnation(log, peer);
   bool const was_away = has_left(log, peer) || disk == 0u;  // 0: `go_on_alone`
   if (!disk && !was_away) return false;
-  bool const forgets = SYNOD_MUTANT(forgets_disks_of_newcomers, was_away && !has_same_disk, true);
+  bool const forgets = was_away && !has_same_disk;
   log.put_note(incarnation_note(peer), forgets || !disk ? "" : std::to_string(*disk));
   return forgets;
 }
@@ -121,7 +120,7 @@ inline result<bool> found_if_empty(any_log& log, node_list const& nodes, bool jo
         "this node has another directory, start it there. Otherwise use the others' node list if "
         "it is an initial member that has never run with them, or join under a new ID");
   }
-  if (SYNOD_MUTANT(old_copies_start_again, !log.note(old_copy_note).value_or("").empty(), false)) {
+  if (!log.note(old_copy_note).value_or("").empty()) {
     return refused(old_copy_advice);
   }
   if (!log.note(synod::detail::conflict_note).value_or("").empty())

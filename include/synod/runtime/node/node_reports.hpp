@@ -2,8 +2,6 @@
 // What happens to a node and its connections, in words, for logs.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <cstdint>
 #include <functional>
 #include <optional>
@@ -13,13 +11,13 @@
 #include <string_view>
 #include <utility>
 
-#include "synod/base/abi.hpp"
-#include "synod/base/ids.hpp"
-#include "synod/consensus/log_protocol.hpp"
-#include "synod/replica/counters.hpp"
+#include "synod/base/detail/abi.hpp"
+#include "synod/base/detail/ids.hpp"
+#include "synod/consensus/detail/log_protocol.hpp"
+#include "synod/replica/detail/counters.hpp"
 #include "synod/runtime/wire/single_line.hpp"
-#include "synod/wire/peer_address.hpp"
-#include "synod/wire/peer_handler.hpp"
+#include "synod/wire/detail/peer_address.hpp"
+#include "synod/wire/detail/peer_handler.hpp"
 
 namespace synod::inline SYNOD_ABI::runtime {
 
@@ -121,5 +119,3 @@ class node_reports {
 };
 
 }  // namespace synod::inline SYNOD_ABI::runtime
-
-#include "synod/base/detail/restore_macros.inc"

@@ -2,15 +2,13 @@
 // Keeps a state within a tenth of its quota, although its size is known only now and then.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <algorithm>
 #include <cstdint>
 #include <optional>
 #include <utility>
 
-#include "synod/base/abi.hpp"
-#include "synod/base/time.hpp"
+#include "synod/base/detail/abi.hpp"
+#include "synod/base/detail/time.hpp"
 #include "synod/runtime/node/space_rules.hpp"
 
 namespace synod::inline SYNOD_ABI::runtime {
@@ -56,5 +54,3 @@ class quota_pacer {
 };
 
 }  // namespace synod::inline SYNOD_ABI::runtime
-
-#include "synod/base/detail/restore_macros.inc"

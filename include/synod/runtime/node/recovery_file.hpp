@@ -3,8 +3,6 @@
 // (u64). A record names its `format`, says whether it `is_plan`, and has an `is_valid` function.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
@@ -12,9 +10,9 @@
 #include <string_view>
 #include <vector>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/base/result.hpp"
-#include "synod/hash/xxh3.hpp"
+#include "synod/hash/detail/xxh3.hpp"
 #include "synod/machine/detail/append.hpp"
 #include "synod/reflect/decode.hpp"
 
@@ -79,5 +77,3 @@ result<Record> from_recovery_file(std::span<std::byte const> bytes) {
 }
 
 }  // namespace synod::inline SYNOD_ABI::runtime
-
-#include "synod/base/detail/restore_macros.inc"

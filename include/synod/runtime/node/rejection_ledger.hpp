@@ -2,13 +2,11 @@
 // A running node's requests to reject commands, and its final rejections, for all of its groups.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <cstdint>
 #include <utility>
 #include <vector>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/consensus/log.hpp"
 #include "synod/runtime/node/divergence_guard.hpp"
 #include "synod/service/detail/rejected_commands.hpp"
@@ -106,5 +104,3 @@ class rejection_ledger {
 };
 
 }  // namespace synod::inline SYNOD_ABI::runtime
-
-#include "synod/base/detail/restore_macros.inc"

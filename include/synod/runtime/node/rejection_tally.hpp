@@ -2,8 +2,6 @@
 // What the members report about a command that is to be rejected, and what follows from that.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
@@ -12,10 +10,9 @@
 #include <string>
 #include <vector>
 
-#include "synod/base/abi.hpp"
-#include "synod/base/ids.hpp"
-#include "synod/base/mutant.hpp"
-#include "synod/base/time.hpp"
+#include "synod/base/detail/abi.hpp"
+#include "synod/base/detail/ids.hpp"
+#include "synod/base/detail/time.hpp"
 #include "synod/machine/detail/append.hpp"
 #include "synod/reflect/decode.hpp"
 #include "synod/service/detail/rejected_commands.hpp"
@@ -106,7 +103,6 @@ class rejection_tally {
     }
     // Others may have a snapshot of either outcome, but some member would know of a rejection.
     if (has_all && found.executed_by == node_id{}) found.executed_by = past;
-    if (SYNOD_MUTANT(rejection_ignores_the_others, false, true)) return {found.is_rejected, {}, {}};
     return found;
   }
 
@@ -133,9 +129,7 @@ inline std::string waiting_text(synod::detail::command_id const& id,
   return text +
          ", which may have executed and acknowledged it. Run `synod-log reject` for each and start "
          "it, or name a node that is gone for good with --lost on all others "
-         "(docs/poison-commands.md)";
+         "(docs/data-safety.md)";
 }
 
 }  // namespace synod::inline SYNOD_ABI::runtime
-
-#include "synod/base/detail/restore_macros.inc"

@@ -1,14 +1,12 @@
 // SPDX-License-Identifier: BSL-1.0
 // Turns an operator's request to reject a command into a rejection, if every member fails at that
-// command (docs/poison-commands.md).
+// command (docs/data-safety.md).
 //
 // A node cannot know whether an earlier process has executed an entry, so it holds its machine
 // before the entry and attempts it: on a copy, or for real if the state is on disk. It stores a
 // failure before it reports it, and then makes no further attempt. The leader, which knows the
 // latest members, decides; the others adopt its decision. Meanwhile the log is replicated as usual.
 #pragma once
-
-#include "synod/base/detail/suspend_macros.inc"
 
 #include <algorithm>
 #include <cstddef>
@@ -19,8 +17,7 @@
 #include <utility>
 #include <vector>
 
-#include "synod/base/abi.hpp"
-#include "synod/base/mutant.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/machine/detail/failed_command.hpp"
 #include "synod/replica/detail/logged_commands.hpp"
 #include "synod/runtime/node/rejection_ledger.hpp"
@@ -132,8 +129,7 @@ class rejection_vote {
     std::vector<node_id> nodes;
     if (!configuration) return nodes;
     for (group_member const& one : configuration->who.members) {
-      if (SYNOD_MUTANT(rejection_ignores_learners, true, !one.learner) &&
-          group.node_of(one.node) != group.host->settings.self)
+      if (group.node_of(one.node) != group.host->settings.self)
         nodes.push_back(group.node_of(one.node));
     }
     return nodes;
@@ -153,7 +149,7 @@ class rejection_vote {
                          "the rejection of command " + name_of(id) + " is cancelled: node " +
                              std::to_string(found.executed_by.value) +
                              " has executed it, and its caller may have seen it succeed. Repair or "
-                             "replace the nodes that fail at it (docs/poison-commands.md)");
+                             "replace the nodes that fail at it (docs/data-safety.md)");
       return true;
     }
     if (is_held && (found.is_rejected || is_unanimous)) {
@@ -177,12 +173,9 @@ class rejection_vote {
   bool attempt(auto& group) {
     // That record would be wrong if this attempt succeeded.
     if (auto const* const old = ledger_->find(shard_, hold_, stage::failed))
-      return SYNOD_MUTANT(failures_outlive_a_repair, ledger_->erase(old->id),
-                          (released_ = hold_, true));
+      return ledger_->erase(old->id);
     auto const* const own = ledger_->find(shard_, hold_, stage::requested);
     if (own == nullptr) return true;
-    if (SYNOD_MUTANT(request_counts_as_failure, false, true))
-      return ledger_->set_stage(own->id, stage::confirmed);
     if (!group.disk) {
       error const why = try_on_copy(group.replica().machine(), group.log());
       if (why.code == errc::ok) return cancel_requests(group, hold_);
@@ -231,5 +224,3 @@ class rejection_vote {
 };
 
 }  // namespace synod::inline SYNOD_ABI::runtime
-
-#include "synod/base/detail/restore_macros.inc"

@@ -3,8 +3,6 @@
 // wire protocol, and decides which servers to dial. It sees only the servers of one cluster.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <algorithm>
 #include <atomic>
 #include <cstdint>
@@ -18,13 +16,12 @@
 #include <utility>
 #include <vector>
 
-#include "synod/base/abi.hpp"
-#include "synod/base/mutant.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/runtime/calls/call_catalog.hpp"
 #include "synod/runtime/node/cluster_choice.hpp"
 #include "synod/runtime/node/peer_links.hpp"
 #include "synod/runtime/node/report_once.hpp"
-#include "synod/service/outstanding_call.hpp"
+#include "synod/service/detail/outstanding_call.hpp"
 
 namespace synod::inline SYNOD_ABI::runtime {
 
@@ -34,8 +31,6 @@ class remote_client : private link_protocol {
   peer_network& network() const noexcept { return links_.network(); }
   /// For `scheduler::cut_off`.
   std::shared_ptr<std::atomic<bool>> const& cut_off() const noexcept { return cut_off_; }
-  /// For simulations: the next server may be of any cluster, as after a restart of the client.
-  void forget_cluster() { choice_ = {}; }
 
  protected:
   /// Why a server does not serve this client.
@@ -43,6 +38,11 @@ class remote_client : private link_protocol {
     std::string text;
     std::optional<call_status> status = {};  ///< replaces `timed_out` while no server is connected
     bool is_sharded = false;                 ///< see `on_sharded_`
+    bool is_final = false;                   ///< no retry helps; see `denial`
+
+    static rejection for_good(std::string text, call_status status) {
+      return {std::move(text), status, false, true};
+    }
   };
 
   /// `lost` begins the event that names a server without a connection.
@@ -73,6 +73,13 @@ class remote_client : private link_protocol {
     return found->second;
   }
   std::uint64_t servers() const noexcept { return keys_.size(); }
+  /// Set if no server has ever accepted this client, and each has rejected its TLS settings, its
+  /// cluster name or its types. Later failures may be those of a renewal or of an upgrade, so calls
+  /// outlast them.
+  std::optional<call_status> denial() const noexcept {
+    if (has_connected_ || denials_.empty() || denials_.size() != servers()) return std::nullopt;
+    return denials_.begin()->second;
+  }
   /// With several servers, no handshake ends before all have been asked for their cluster.
   void begin_survey() {
     is_surveying_ = servers() > 1;
@@ -80,6 +87,7 @@ class remote_client : private link_protocol {
   }
   void connected(node_id server, peer_link& link) {
     rejections_.erase(server);
+    has_connected_ = true;
     links_.establish(server, link);
     link.open();
     *cut_off_ = is_unanswered_;
@@ -89,16 +97,20 @@ class remote_client : private link_protocol {
     if (is_unanswered != is_unanswered_) *cut_off_ = is_unanswered_ = is_unanswered;
   }
   /// Reads the frame with a server's schemas. Drops the link unless the types agree.
-  bool check_schemas(peer_link& link, std::span<std::byte const> body,
-                     std::optional<call_status> status = {}) {
+  bool check_schemas(peer_link& link, std::span<std::byte const> body) {
     auto const theirs = decode<std::vector<synod::detail::type_words>>(body);
     std::string const conflict = theirs ? catalog_.conflict_with(*theirs) : theirs.error().what;
-    if (SYNOD_MUTANT(clients_of_any_machine, conflict.empty(), true)) return true;
-    drop(link, {"another machine: " + conflict, status});
+    if (conflict.empty()) return schemas_[*link.dialled] = {catalog_, *theirs}, true;
+    drop(link, rejection::for_good("another machine: " + conflict, call_status::not_understood));
     return false;
   }
+  /// Null if no call to that server has to be described.
+  peer_schemas const* schemas_of(node_id server) const noexcept {
+    auto const found = schemas_.find(server);
+    return found != schemas_.end() && found->second ? &found->second : nullptr;
+  }
   void drop(peer_link& link, rejection const& why) {
-    pending_status_ = why.status;
+    pending_ = why;
     links_.fail(link, why.text);
   }
   void report(std::string const& event) {
@@ -131,6 +143,7 @@ class remote_client : private link_protocol {
   }
   void on_dialed(peer_link& link) final {
     states_[*link.dialled].shown.reset();
+    schemas_.erase(*link.dialled);
     greet(link);
   }
   std::optional<error> on_frame(peer_link& link, frame_kind kind,
@@ -231,6 +244,14 @@ class remote_client : private link_protocol {
     return true;
   }
 
+  static bool is_tls_mismatch(std::string_view why) {
+    for (std::string_view const part :
+         {"' is rejected: ", "rejected the TLS handshake", "accepts only nodes", "peer uses TLS",
+          "peer does not use TLS"}) {
+      if (why.find(part) != std::string_view::npos) return !why.ends_with("internal error");
+    }
+    return false;
+  }
   void on_handshake_failed(peer_link const& link, link_stage, std::string const& why) final {
     on_down(*link.dialled, why);
   }
@@ -246,7 +267,11 @@ class remote_client : private link_protocol {
     bool has_link = false;
     links_.for_each([&](node_id, peer_link const&) { has_link = true; });
     *cut_off_ = !has_link;
-    if (auto const status = std::exchange(pending_status_, {})) rejections_[server] = *status;
+    denials_.erase(server);
+    rejection const found =
+        is_tls_mismatch(why) ? rejection::for_good({}, call_status::permission_denied) : pending_;
+    if (auto const status = std::exchange(pending_, {}).status) rejections_[server] = *status;
+    if (found.is_final) denials_[server] = *found.status;
     on_lost(server,
             rejections_.empty() ? std::nullopt : std::optional{rejections_.begin()->second});
   }
@@ -254,10 +279,13 @@ class remote_client : private link_protocol {
   char const* lost_;
   std::map<std::string, node_id> keys_;  // by address
   std::map<node_id, call_status> rejections_;
-  std::optional<call_status> pending_status_;
+  rejection pending_;  // of the link that is being dropped
   report_once reports_;
   cluster_choice choice_;
   std::map<node_id, server_state> states_;
+  std::map<node_id, peer_schemas> schemas_;
+  std::map<node_id, call_status> denials_;
+  bool has_connected_ = false;
   bool is_surveying_ = false;
   bool has_response_ = false;  // in the survey
   alarm_queue::alarm survey_end_{host_, [this] { end_survey(); }};
@@ -266,5 +294,3 @@ class remote_client : private link_protocol {
 };
 
 }  // namespace synod::inline SYNOD_ABI::runtime
-
-#include "synod/base/detail/restore_macros.inc"

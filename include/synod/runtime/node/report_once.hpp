@@ -7,9 +7,9 @@
 #include <cstdint>
 #include <string_view>
 
-#include "synod/base/abi.hpp"
-#include "synod/base/time.hpp"
-#include "synod/hash/xxh3.hpp"
+#include "synod/base/detail/abi.hpp"
+#include "synod/base/detail/time.hpp"
+#include "synod/hash/detail/xxh3.hpp"
 
 namespace synod::inline SYNOD_ABI::runtime {
 

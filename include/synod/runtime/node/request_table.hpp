@@ -2,8 +2,6 @@
 // The requests of remote callers that a node has yet to answer.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <cstddef>
 #include <cstdint>
 #include <map>
@@ -13,11 +11,11 @@
 #include <tuple>
 #include <vector>
 
-#include "synod/base/abi.hpp"
-#include "synod/base/ids.hpp"
-#include "synod/replica/answer.hpp"
+#include "synod/base/detail/abi.hpp"
+#include "synod/base/detail/ids.hpp"
+#include "synod/replica/detail/answer.hpp"
 #include "synod/runtime/node/node_driver.hpp"
-#include "synod/service/load_metrics.hpp"
+#include "synod/service/detail/load_metrics.hpp"
 
 namespace synod::inline SYNOD_ABI::runtime {
 
@@ -110,5 +108,3 @@ class request_table {
 };
 
 }  // namespace synod::inline SYNOD_ABI::runtime
-
-#include "synod/base/detail/restore_macros.inc"

@@ -2,16 +2,14 @@
 // The view of a machine that has no `freeze`.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <cstddef>
 #include <span>
 #include <type_traits>
 #include <vector>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/machine/detail/machine_features.hpp"
-#include "synod/reflect/chunk_writer.hpp"
+#include "synod/reflect/detail/chunk_writer.hpp"
 
 namespace synod::inline SYNOD_ABI::runtime {
 
@@ -62,5 +60,3 @@ struct saved_view {
 };
 
 }  // namespace synod::inline SYNOD_ABI::runtime
-
-#include "synod/base/detail/restore_macros.inc"

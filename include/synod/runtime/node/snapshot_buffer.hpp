@@ -2,8 +2,6 @@
 // Holds an encoded snapshot, and shrinks while the state that is decoded from it grows.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
@@ -15,10 +13,9 @@
 #include <sys/mman.h>
 #endif
 
-#include "synod/base/abi.hpp"
-#include "synod/base/mutant.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/reflect/decode.hpp"
-#include "synod/replica/snapshots.hpp"
+#include "synod/replica/detail/snapshots.hpp"
 
 namespace synod::inline SYNOD_ABI::runtime {
 
@@ -63,13 +60,11 @@ class snapshot_buffer : private synod::detail::shrinking_input {
       ~scope() { synod::detail::current_input = outer; }
     } const restored{synod::detail::current_input};
     if constexpr (requires { typename Machine::history_access; }) {
-      if (synod::detail::features_of(like).reads_once &&
-          SYNOD_MUTANT(loads_keep_their_bytes, is_mapped(), false))
+      if (synod::detail::features_of(like).reads_once && is_mapped())
         synod::detail::current_input = this;
     }
     return machine_of(all_, like);
   }
-  std::size_t released_bytes() const noexcept { return released_; }
 
   /// As `machine_in`.
   template <class Machine>
@@ -95,10 +90,7 @@ class snapshot_buffer : private synod::detail::shrinking_input {
     std::byte* const base = self.all_.data();
     if (first < base || end > base + self.all_.size()) return end;  // another reader's bytes
     std::size_t at = (static_cast<std::size_t>(first - base) + granule - 1) / granule * granule;
-    for (; at + granule <= static_cast<std::size_t>(end - base); at += granule) {
-      discard(base + at);
-      self.released_ += granule;
-    }
+    for (; at + granule <= static_cast<std::size_t>(end - base); at += granule) discard(base + at);
     return base + at;
   }
 
@@ -122,9 +114,6 @@ class snapshot_buffer : private synod::detail::shrinking_input {
   std::vector<std::byte> heap_;
   std::span<std::byte> all_;
   std::size_t filled_ = 0;
-  std::size_t released_ = 0;
 };
 
 }  // namespace synod::inline SYNOD_ABI::runtime
-
-#include "synod/base/detail/restore_macros.inc"

@@ -5,14 +5,11 @@
 // loses messages. A link loses none while it is open.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <algorithm>
 #include <cstdint>
 #include <map>
 
-#include "synod/base/abi.hpp"
-#include "synod/base/mutant.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/consensus/payload.hpp"
 #include "synod/raft/message.hpp"
 #include "synod/runtime/wire/link_lanes.hpp"
@@ -30,11 +27,11 @@ class snapshot_streams {
     if (one.snapshot != request.position || one.term != request.term || wanted < one.wanted) {
       one = {request.position, request.term, wanted, wanted};
     } else if (wanted == one.wanted) {
-      if (SYNOD_MUTANT(chunks_in_flight_are_repeated, link.has_snapshot_in_flight(), false)) return;
+      if (link.has_snapshot_in_flight()) return;
       one.sent = wanted;
       one.depth = 1;
     } else {
-      one.depth = SYNOD_MUTANT(chunks_wait_for_replies, std::min(2 * one.depth, max_depth), 1);
+      one.depth = std::min(2 * one.depth, max_depth);
       one.wanted = wanted;
       one.sent = std::max(one.sent, wanted);
     }
@@ -68,5 +65,3 @@ class snapshot_streams {
 };
 
 }  // namespace synod::inline SYNOD_ABI::runtime
-
-#include "synod/base/detail/restore_macros.inc"

@@ -3,13 +3,11 @@
 // limit the snapshot is discarded: without this, a busy cluster would never finish a transfer.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <cstdint>
 
-#include "synod/base/abi.hpp"
-#include "synod/base/ids.hpp"
-#include "synod/base/time.hpp"
+#include "synod/base/detail/abi.hpp"
+#include "synod/base/detail/ids.hpp"
+#include "synod/base/detail/time.hpp"
 #include "synod/consensus/log.hpp"
 
 namespace synod::inline SYNOD_ABI::runtime {
@@ -66,5 +64,3 @@ class snapshot_throttle {
 };
 
 }  // namespace synod::inline SYNOD_ABI::runtime
-
-#include "synod/base/detail/restore_macros.inc"

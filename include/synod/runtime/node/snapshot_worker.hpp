@@ -2,8 +2,6 @@
 // Saves and restores a large replica without stalling the node.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <cstddef>
 #include <cstdint>
 #include <functional>
@@ -11,9 +9,9 @@
 #include <span>
 #include <vector>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/consensus/log.hpp"
-#include "synod/machine/state_machine.hpp"
+#include "synod/machine/detail/state_machine.hpp"
 #include "synod/replica/frozen_snapshot.hpp"
 #include "synod/runtime/node/saved_view.hpp"
 
@@ -76,5 +74,3 @@ void with_frozen_view([[maybe_unused]] Machine const& machine, [[maybe_unused]] 
 }
 
 }  // namespace synod::inline SYNOD_ABI::runtime
-
-#include "synod/base/detail/restore_macros.inc"

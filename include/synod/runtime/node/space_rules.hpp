@@ -1,20 +1,18 @@
 // SPDX-License-Identifier: BSL-1.0
-// How much disk and quota a node needs, for plain and sharded services alike (docs/limits.md).
+// How much disk and quota a node needs, for plain and sharded services alike (docs/capacity.md).
 #pragma once
-
-#include "synod/base/detail/suspend_macros.inc"
 
 #include <algorithm>
 #include <cstdint>
 #include <string>
 #include <utility>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
+#include "synod/base/detail/time.hpp"
 #include "synod/base/reply.hpp"
-#include "synod/base/time.hpp"
 #include "synod/runtime/node/node_reports.hpp"
 #include "synod/runtime/node/report_once.hpp"
-#include "synod/service/metrics.hpp"
+#include "synod/service/detail/metrics.hpp"
 
 namespace synod::inline SYNOD_ABI::runtime {
 
@@ -161,5 +159,3 @@ class space_warnings {
 };
 
 }  // namespace synod::inline SYNOD_ABI::runtime
-
-#include "synod/base/detail/restore_macros.inc"

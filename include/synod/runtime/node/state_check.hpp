@@ -1,14 +1,12 @@
 // SPDX-License-Identifier: BSL-1.0
 // Makes the replicas of each group hash their state at the same index, within one CPU budget for
-// the whole node (docs/divergence.md).
+// the whole node (docs/data-safety.md).
 //
 // A replica with unchecked changes sends a request to its leader. The leader announces a random
 // token and appends a marker entry with it. Each replica hashes when it applies that entry, and
 // reports to the others. Markers that were not announced to this process are skipped, so replay
 // costs nothing.
 #pragma once
-
-#include "synod/base/detail/suspend_macros.inc"
 
 #include <algorithm>
 #include <cstddef>
@@ -22,7 +20,7 @@
 #include <utility>
 #include <vector>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/base/detail/timer_queue.hpp"
 #include "synod/runtime/node/group_table.hpp"
 #include "synod/runtime/node/node_driver.hpp"
@@ -148,7 +146,7 @@ class state_check {
     auto const found = entries_.find(group.id());
     bool const is_announced =
         found != entries_.end() && std::erase(found->second.tokens, token) != 0;
-    if (SYNOD_MUTANT(replay_hashes_every_marker, !is_announced, false)) return;
+    if (!is_announced) return;
     instant const now = driver_.now();
     entry& own = entry_of(group.id());
     if (auto const queued = std::exchange(own.queued_at, {})) queue_.remove({*queued, group.id()});
@@ -264,7 +262,7 @@ class state_check {
     entry& own = entry_of(group.id());
     // A scan mostly waits for the disk, and displaces the database's cache. One that is far slower
     // than a disk was paused, and must not suspend all checks for hours.
-    if (SYNOD_MUTANT(scans_cost_only_cpu, group.disk != nullptr, false)) {
+    if (group.disk != nullptr) {
       std::uint64_t const least = scan_ns_per_byte * hashed.bytes;
       hashed.cost =
           std::max(hashed.cost,
@@ -295,8 +293,7 @@ class state_check {
     bool const had_alarm = alarms_.erase(id) != 0;
     if (guard.is_raised()) alarms_.insert(id);
     if (had_alarm != guard.is_raised()) groups_.at(id).set_alarm(guard.is_raised(), now);
-    if (SYNOD_MUTANT(diverged_replica_keeps_serving, guard.is_fenced(), false))
-      environment_.on_diverged(id, guard);
+    if (guard.is_fenced()) environment_.on_diverged(id, guard);
   }
   void broadcast(Group& group, check_message const& message) {
     for (node_id const peer : group.peers()) send(group, peer, message);
@@ -342,5 +339,3 @@ class state_check {
 };
 
 }  // namespace synod::inline SYNOD_ABI::runtime
-
-#include "synod/base/detail/restore_macros.inc"

@@ -2,8 +2,6 @@
 // The log entry, the messages and the note of the state check.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <charconv>
 #include <cstddef>
 #include <cstdint>
@@ -13,9 +11,9 @@
 #include <string_view>
 #include <vector>
 
-#include "synod/base/abi.hpp"
-#include "synod/base/ids.hpp"
-#include "synod/base/time.hpp"
+#include "synod/base/detail/abi.hpp"
+#include "synod/base/detail/ids.hpp"
+#include "synod/base/detail/time.hpp"
 #include "synod/consensus/payload.hpp"
 #include "synod/machine/detail/append.hpp"
 #include "synod/reflect/decode.hpp"
@@ -94,5 +92,3 @@ inline std::optional<divergence> parse_divergence(std::string_view text) {
 }
 
 }  // namespace synod::inline SYNOD_ABI::runtime
-
-#include "synod/base/detail/restore_macros.inc"

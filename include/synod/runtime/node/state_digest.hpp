@@ -2,11 +2,9 @@
 // What two nodes compare to decide whether their states are equal.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <cstdint>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 
 namespace synod::inline SYNOD_ABI::runtime {
 
@@ -31,5 +29,3 @@ inline comparison compare_states(state_digest const& a, state_digest const& b) n
 }
 
 }  // namespace synod::inline SYNOD_ABI::runtime
-
-#include "synod/base/detail/restore_macros.inc"

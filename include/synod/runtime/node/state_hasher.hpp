@@ -2,8 +2,6 @@
 // Hashes the state of a machine for the comparison between nodes.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <cstddef>
 #include <cstdint>
 #include <optional>
@@ -11,12 +9,12 @@
 #include <utility>
 #include <vector>
 
-#include "synod/base/abi.hpp"
-#include "synod/base/random.hpp"
-#include "synod/base/time.hpp"
+#include "synod/base/detail/abi.hpp"
+#include "synod/base/detail/random.hpp"
+#include "synod/base/detail/time.hpp"
 #include "synod/hash/detail/private_xxhash.hpp"
 #include "synod/machine/detail/machine_features.hpp"
-#include "synod/machine/state_machine.hpp"
+#include "synod/machine/detail/state_machine.hpp"
 #include "synod/runtime/node/saved_view.hpp"
 #include "synod/runtime/node/state_digest.hpp"
 
@@ -96,5 +94,3 @@ class state_hasher {
 };
 
 }  // namespace synod::inline SYNOD_ABI::runtime
-
-#include "synod/base/detail/restore_macros.inc"

@@ -2,13 +2,11 @@
 // Decides from the digests at one index whose state is right.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <cstdint>
 #include <map>
 
-#include "synod/base/abi.hpp"
-#include "synod/base/ids.hpp"
+#include "synod/base/detail/abi.hpp"
+#include "synod/base/detail/ids.hpp"
 #include "synod/consensus/log.hpp"
 #include "synod/quorum/membership.hpp"
 #include "synod/runtime/node/state_digest.hpp"
@@ -65,5 +63,3 @@ inline state_verdict tally_states(synod::detail::wide_membership const& group,
 }
 
 }  // namespace synod::inline SYNOD_ABI::runtime
-
-#include "synod/base/detail/restore_macros.inc"

@@ -2,8 +2,6 @@
 // Writes a `status_report` for Prometheus and as a page. Names remain text in both.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
@@ -13,7 +11,7 @@
 #include <utility>
 #include <vector>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/base/detail/escape_text.hpp"
 #include "synod/service/detail/metrics_writer.hpp"
 #include "synod/service/detail/status_report.hpp"
@@ -118,5 +116,3 @@ inline std::string page_of(status_report const& report, std::string_view cluster
 }
 
 }  // namespace synod::inline SYNOD_ABI::runtime
-
-#include "synod/base/detail/restore_macros.inc"

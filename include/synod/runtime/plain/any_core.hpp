@@ -3,8 +3,6 @@
 // Zab under any quorums.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <concepts>
 #include <cstddef>
 #include <cstdint>
@@ -13,13 +11,13 @@
 #include <utility>
 #include <variant>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
+#include "synod/consensus/detail/log_protocol.hpp"
 #include "synod/consensus/detail/rejection.hpp"
-#include "synod/consensus/log_protocol.hpp"
 #include "synod/raft/core.hpp"
 #include "synod/runtime/plain/quorum_hasher.hpp"
 #include "synod/runtime/plain/wide_log.hpp"
-#include "synod/service/raft_on_any_log.hpp"
+#include "synod/service/detail/raft_on_any_log.hpp"
 
 namespace synod::inline SYNOD_ABI::runtime {
 
@@ -263,5 +261,3 @@ extern template core_kind kind_of<raft::core<raft_on_any_log>>() noexcept;
 #endif
 
 }  // namespace synod::inline SYNOD_ABI::runtime
-
-#include "synod/base/detail/restore_macros.inc"

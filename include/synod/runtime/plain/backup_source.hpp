@@ -2,8 +2,6 @@
 // Decides what a backup must contain, and reads that from a live log in small steps.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
@@ -12,15 +10,14 @@
 #include <string>
 #include <vector>
 
-#include "synod/base/abi.hpp"
-#include "synod/base/mutant.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/machine/sessions.hpp"
 #include "synod/runtime/calls/outstanding_calls.hpp"
 #include "synod/runtime/node/disk_state.hpp"
 #include "synod/runtime/node/node_list.hpp"
-#include "synod/service/any_log.hpp"
+#include "synod/service/detail/any_log.hpp"
+#include "synod/service/detail/metrics.hpp"
 #include "synod/service/detail/recovery_notes.hpp"
-#include "synod/service/metrics.hpp"
 #include "synod/store/detail/backup_format.hpp"
 
 namespace synod::inline SYNOD_ABI::runtime {
@@ -32,8 +29,8 @@ bool is_replay_unrecorded([[maybe_unused]] Sessions const& state,
                           [[maybe_unused]] any_log const& log) noexcept {
   if constexpr (saveable<Sessions>) {
     log_index const last = Sessions::history_access::last_unrepeatable(state);
-    return SYNOD_MUTANT(backup_outruns_the_snapshot, log.base().index < last, false) &&
-           runtime::disk_of(state) == nullptr && state.synod_features().is_saveable;
+    return log.base().index < last && runtime::disk_of(state) == nullptr &&
+           state.synod_features().is_saveable;
   }
   return false;
 }
@@ -95,10 +92,7 @@ class backup_source {
  public:
   backup_source(any_log const& log, service_metrics const& now, node_list const& nodes,
                 std::string const& program, std::uint64_t era_bound = 0)
-      : log_(log),
-        trailer_(synod::detail::backup_trailer(
-            log, SYNOD_MUTANT(backups_have_no_addresses, adapters::text_of_peers(nodes),
-                              std::string{}))) {
+      : log_(log), trailer_(synod::detail::backup_trailer(log, adapters::text_of_peers(nodes))) {
     if (auto const snapshot = log.snapshot()) {
       header_.base = snapshot->at;
       header_.snapshot_bytes = snapshot->bytes;
@@ -168,5 +162,3 @@ class backup_source {
 };
 
 }  // namespace synod::inline SYNOD_ABI::runtime
-
-#include "synod/base/detail/restore_macros.inc"

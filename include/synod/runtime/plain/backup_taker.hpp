@@ -2,17 +2,15 @@
 // Writes the backups of a plain node to files. The Asio host has the implementation.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <cstddef>
 #include <functional>
 #include <string>
 #include <vector>
 
-#include "synod/base/abi.hpp"
-#include "synod/base/time.hpp"
+#include "synod/base/detail/abi.hpp"
+#include "synod/base/detail/time.hpp"
 #include "synod/runtime/node/admin_calls.hpp"
-#include "synod/store/backup_info.hpp"
+#include "synod/store/detail/backup_info.hpp"
 
 namespace synod::inline SYNOD_ABI::runtime {
 
@@ -35,5 +33,3 @@ class backup_taker {
 };
 
 }  // namespace synod::inline SYNOD_ABI::runtime
-
-#include "synod/base/detail/restore_macros.inc"

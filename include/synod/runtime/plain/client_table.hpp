@@ -19,8 +19,6 @@
 // second ready frame has the service's schemas, and the client checks them.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
@@ -31,13 +29,13 @@
 #include <utility>
 #include <vector>
 
-#include "synod/base/abi.hpp"
-#include "synod/base/random.hpp"
+#include "synod/base/detail/abi.hpp"
+#include "synod/base/detail/random.hpp"
 #include "synod/consensus/payload.hpp"
-#include "synod/machine/session_commands.hpp"
-#include "synod/replica/answer.hpp"
-#include "synod/replica/description.hpp"
-#include "synod/replica/forwarded_request.hpp"
+#include "synod/machine/detail/session_commands.hpp"
+#include "synod/replica/detail/answer.hpp"
+#include "synod/replica/detail/description.hpp"
+#include "synod/replica/detail/forwarded_request.hpp"
 #include "synod/runtime/calls/call_catalog.hpp"
 #include "synod/runtime/calls/call_limits.hpp"
 #include "synod/runtime/calls/client_calls.hpp"
@@ -45,7 +43,7 @@
 #include "synod/runtime/node/client_port.hpp"
 #include "synod/runtime/node/request_table.hpp"
 #include "synod/runtime/wire/frame_lanes.hpp"
-#include "synod/wire/peer_hello.hpp"
+#include "synod/wire/detail/peer_hello.hpp"
 
 namespace synod::inline SYNOD_ABI::runtime {
 
@@ -161,7 +159,8 @@ class client_table final : private client_codec {
         adapters::peer_refusal const why =
             adapters::refused_for(adapters::hello_refusal::another_machine, *call, 0);
         if (!sends_schemas(*hello)) return verdict{why};
-        port_.report(link, to_text(why));  // the client will find the member, and leave
+        // The client will find the member, and leave. A nested struct may just have grown.
+        if (!node_.catalog().has_structs(*call)) port_.report(link, to_text(why));
       }
     }
     return verdict{};
@@ -257,5 +256,3 @@ class client_table final : private client_codec {
 };
 
 }  // namespace synod::inline SYNOD_ABI::runtime
-
-#include "synod/base/detail/restore_macros.inc"

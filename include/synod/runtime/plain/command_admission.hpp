@@ -3,18 +3,15 @@
 // limit. Whatever reaches the log is applied by every replica, whatever its own limits are.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <cstddef>
 #include <cstdint>
 #include <span>
 #include <vector>
 
-#include "synod/base/abi.hpp"
-#include "synod/base/mutant.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/runtime/calls/outstanding_calls.hpp"
 #include "synod/runtime/node/group_space.hpp"
-#include "synod/service/call_type.hpp"
+#include "synod/service/detail/call_type.hpp"
 
 namespace synod::inline SYNOD_ABI::runtime {
 
@@ -74,13 +71,14 @@ class command_admission final : synod::detail::command_gate {
     return grows ? space_.decide(group_, calls_.command_bytes()) : call_status::done;
   }
   bool is_allowed(std::span<std::byte const> command) const {
-    return synod::detail::is_allowed_when_full(types_, command) ||
-           SYNOD_MUTANT(quota_blocks_draining, sessions().inner().allows_when_full(command), false);
+    return synod::detail::is_allowed_when_full(types_, command, space_.has_reserve()) ||
+           sessions().inner().allows_when_full(command);
   }
   /// Commands with a hook have passed so far, because only the database's thread can run it.
   payload ask_database(ticket id, payload entries, flow_id flow, auto const& respond) {
     auto const lacks_hook = [&](std::span<std::byte const> command) {
-      return synod::detail::is_allowed_when_full(types_, command) || !is_allowed(command);
+      return synod::detail::is_allowed_when_full(types_, command, space_.has_reserve()) ||
+             !is_allowed(command);
     };
     std::vector<std::span<std::byte const>> commands;
     for (payload_reader each{entries}; !each.done();) {
@@ -113,5 +111,3 @@ class command_admission final : synod::detail::command_gate {
 };
 
 }  // namespace synod::inline SYNOD_ABI::runtime
-
-#include "synod/base/detail/restore_macros.inc"

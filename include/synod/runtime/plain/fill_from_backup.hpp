@@ -2,15 +2,12 @@
 // Turns an empty log into the first node of a new cluster, with the contents of a backup.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
-#include "synod/base/abi.hpp"
-#include "synod/base/mutant.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/raft/hard_state.hpp"
-#include "synod/service/any_log.hpp"
+#include "synod/service/detail/any_log.hpp"
 #include "synod/service/go_on_alone.hpp"
-#include "synod/store/backup_info.hpp"
-#include "synod/store/file_log/recovery.hpp"
+#include "synod/store/detail/backup_info.hpp"
+#include "synod/store/detail/file_log/recovery.hpp"
 
 namespace synod::inline SYNOD_ABI::runtime {
 
@@ -37,7 +34,7 @@ backup_info fill_from_backup(any_log& log, node_id self, auto const& read, auto 
 backup_info restore_into(any_log& log, node_id self, std::string_view address,
                          std::uint64_t entropy, era_options const& next_era, auto const& read,
                          auto const& check) {
-  if (SYNOD_MUTANT(partial_restore_opens, true, false)) log.put_note(wal::restoring_note, "1");
+  log.put_note(wal::restoring_note, "1");
   backup_info info = fill_from_backup(log, self, read, check);
   log.put_note(protocol_note, info.protocol);
   log.put_note(detail::history_note,
@@ -54,5 +51,3 @@ backup_info restore_into(any_log& log, node_id self, std::string_view address,
 }
 
 }  // namespace synod::inline SYNOD_ABI::runtime
-
-#include "synod/base/detail/restore_macros.inc"

@@ -2,8 +2,6 @@
 // What a node says about its history: after its hello, and in `forwarded_type::history`.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <cstddef>
 #include <cstdint>
 #include <optional>
@@ -12,13 +10,13 @@
 #include <utility>
 #include <vector>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/machine/detail/append.hpp"
 #include "synod/reflect/decode.hpp"
 #include "synod/runtime/node/cluster_history.hpp"
 #include "synod/runtime/node/durable_marks.hpp"
 #include "synod/runtime/plain/rule_guard.hpp"
-#include "synod/wire/peer_address.hpp"
+#include "synod/wire/detail/peer_address.hpp"
 
 namespace synod::inline SYNOD_ABI::runtime {
 
@@ -130,5 +128,3 @@ inline std::optional<history_claim> decode_claim(std::span<std::byte const> byte
 }
 
 }  // namespace synod::inline SYNOD_ABI::runtime
-
-#include "synod/base/detail/restore_macros.inc"

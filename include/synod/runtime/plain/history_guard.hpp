@@ -3,8 +3,6 @@
 // docs/data-safety.md states the rules.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <algorithm>
 #include <charconv>
 #include <cstddef>
@@ -20,10 +18,9 @@
 #include <utility>
 #include <vector>
 
-#include "synod/base/abi.hpp"
-#include "synod/base/mutant.hpp"
-#include "synod/base/protocol_version.hpp"
-#include "synod/machine/session_nodes.hpp"
+#include "synod/base/detail/abi.hpp"
+#include "synod/base/detail/protocol_version.hpp"
+#include "synod/machine/detail/session_nodes.hpp"
 #include "synod/runtime/node/admission.hpp"
 #include "synod/runtime/node/adopt_founders.hpp"
 #include "synod/runtime/node/node_driver.hpp"
@@ -35,7 +32,7 @@
 #include "synod/runtime/plain/plain_group.hpp"
 #include "synod/runtime/plain/probation.hpp"
 #include "synod/runtime/plain/recovery_gate.hpp"
-#include "synod/service/era_options.hpp"
+#include "synod/service/detail/era_options.hpp"
 
 namespace synod::inline SYNOD_ABI::runtime {
 
@@ -82,8 +79,7 @@ class history_guard {
   }
   bool may_campaign(any_core const& core) const noexcept {
     // A sole voter needs no message to win.
-    if (SYNOD_MUTANT(sole_voter_skips_the_wait, is_waiting(), false) || !gate_.is_open())
-      return false;
+    if (is_waiting() || !gate_.is_open()) return false;
     return members_.may_campaign(core.observe().in_force.at) &&
            !barrier_.is_ahead_of(core.observe().log.last());
   }
@@ -101,7 +97,7 @@ class history_guard {
 
   std::vector<std::byte> claim_for(node_id peer) const {
     history_claim claim{history_, !is_unused(log_), marks_.of(peer), {}, {}, members_.generation()};
-    if (claim.receiver.incarnation == 0 && SYNOD_MUTANT(claims_omit_stored_disks, true, false))
+    if (claim.receiver.incarnation == 0)
       claim.receiver.incarnation = noted_incarnation(log_, peer).value_or(0);
     claim.rule = rule_.summary();
     claim.platform = options_.tuning.platform;
@@ -114,12 +110,12 @@ class history_guard {
     if (is_fenced_) return adapters::peer_refusal{adapters::hello_refusal::stops, {}, {}};
     auto const claim = decode_claim(extension);
     if (auto why = inspect(hello, std::move(seen), claim ? &*claim : nullptr)) return why;
-    if (!claim || !claim->rule || SYNOD_MUTANT(quorum_rules_mix, false, true)) return std::nullopt;
+    if (!claim || !claim->rule) return std::nullopt;
     if (!rule_.matches(*claim->rule))
       return adapters::refused_for(adapters::hello_refusal::another_quorum_rule,
                                    hello.from.node.value, hello.to.value);
     if (claim->platform.empty() || options_.tuning.platform.empty() ||
-        SYNOD_MUTANT(platforms_mix, claim->platform == options_.tuning.platform, true))
+        claim->platform == options_.tuning.platform)
       return std::nullopt;
     return adapters::refused_for(adapters::hello_refusal::another_platform, claim->platform,
                                  options_.tuning.platform);
@@ -140,8 +136,7 @@ class history_guard {
     // An initial member compares its disk with the others' in `inspect`.
     bool const is_initial = history_.disk_of(options_.self) == log_.incarnation();
     if (probation_.holds() &&
-        (is_initial ? find_node(options_.nodes, hello.from.node) == nullptr
-                    : SYNOD_MUTANT(joiners_outlast_survivors, !is_newcomer(), false))) {
+        (is_initial ? find_node(options_.nodes, hello.from.node) == nullptr : !is_newcomer())) {
       options_.reports(report_level::warning,
                        "node " + std::to_string(hello.from.node.value) +
                            " of an earlier cluster runs, and knows another disk under this ID");
@@ -155,7 +150,7 @@ class history_guard {
   bool succeeds(std::span<std::byte const> extension) const {
     auto const claim = decode_claim(extension);
     std::uint64_t const theirs = claim ? claim->history.cluster_id : 0;
-    return SYNOD_MUTANT(new_ids_hide_a_recovery, cluster_id() != 0, false) && theirs != 0 &&
+    return cluster_id() != 0 && theirs != 0 &&
            synod::detail::lineage_of(theirs) == synod::detail::lineage_of(cluster_id());
   }
 
@@ -168,17 +163,14 @@ class history_guard {
       if (is_about(answer, options_.self.value)) fence(answer, "");
     } else if (answer.why == adapters::hello_refusal::another_incarnation) {
       // A node that joined is also rejected by peers that only know the previous holder of its ID.
-      bool const is_initial =
-          SYNOD_MUTANT(lagging_peers_fence_reused_ids,
-                       history_.disk_of(options_.self) == log_.incarnation(), true);
+      bool const is_initial = history_.disk_of(options_.self) == log_.incarnation();
       if (is_about(answer, log_.incarnation()) && (is_new || (is_initial && yields())))
         abandon_history(answer);
     } else if (answer.why == adapters::hello_refusal::another_history) {
       if (yields()) abandon_history(answer);
     } else if (answer.why == adapters::hello_refusal::other_members) {
       // A node with entries may start again: the peer's list may be the wrong one.
-      bool const is_replaced = SYNOD_MUTANT(old_nodes_ignore_a_recovery,
-                                            shows_recovery(log_, options_, dialed, answer), false);
+      bool const is_replaced = shows_recovery(log_, options_, dialed, answer);
       if (is_new || is_replaced || yields()) fence(answer, is_new ? second_cluster_note : "");
     }
   }
@@ -236,8 +228,7 @@ class history_guard {
     // After a forced recovery the log still has the previous ID.
     bool const is_due = (logged == 0 || logged != cluster_id()) && now >= proposes_next_;
     if (is_due && replica_.core().leadership().leads &&
-        replica_.machine().protocol() >= oldest_protocol_version &&
-        SYNOD_MUTANT(cluster_id_without_confirmation, do_voters_agree_on_disks(), true)) {
+        replica_.machine().protocol() >= oldest_protocol_version && do_voters_agree_on_disks()) {
       proposes_next_ = now + options_.election_timeout;
       return machine::framed_command(machine::session_cluster_id{
           cluster_id() != 0 ? cluster_id() : driver.random_bits(), logged});
@@ -250,9 +241,7 @@ class history_guard {
     return position_in(log_, replica_.core().leadership().ballot);
   }
   /// Whether another history stops this node. A cluster that has met all its members goes on.
-  bool yields() const noexcept {
-    return SYNOD_MUTANT(second_history_keeps_serving, history_.is_provisional(), false);
-  }
+  bool yields() const noexcept { return history_.is_provisional(); }
 
   bool is_waiting() const noexcept { return !missing_.empty() || rule_.is_waiting(); }
   bool compares_rules(node_id peer) const {
@@ -275,9 +264,7 @@ class history_guard {
     for (adapters::peer_location const& each : options_.nodes) {
       if (each.node == options_.self) continue;
       bool const is_unconfirmed = names_all_disks(history_) && !has_confirmed(each.node);
-      if (!history_.disk_of(each.node) ||
-          SYNOD_MUTANT(bootstrap_trusts_hearsay, is_unconfirmed, false))
-        missing.push_back(each);
+      if (!history_.disk_of(each.node) || is_unconfirmed) missing.push_back(each);
     }
     return missing;
   }
@@ -352,8 +339,7 @@ class history_guard {
   /// The handshake could not compare them if either node was still waiting to join.
   std::optional<adapters::peer_refusal> compare_founders(std::string const& theirs) const {
     std::string const own = log_.note(founders_note).value_or(theirs);
-    if (SYNOD_MUTANT(newcomers_bridge_clusters, theirs.empty() || theirs == own, true))
-      return std::nullopt;
+    if (theirs.empty() || theirs == own) return std::nullopt;
     return adapters::refused_for(adapters::hello_refusal::other_founders, theirs, own);
   }
 
@@ -367,7 +353,7 @@ class history_guard {
       table_.disconnect(from, *why);
     } else {
       for (shared_mark const& each : claim.shared) {
-        if (SYNOD_MUTANT(marks_die_with_their_witness, true, false)) shared_.merge(each);
+        shared_.merge(each);
       }
       members_.merge(claim.members);
       disks_stored_by_[from] = claim.history.disks.size();
@@ -402,8 +388,7 @@ class history_guard {
     for (initial_disk const& each : history.disks) {
       bool const differs =
           noted_incarnation(log_, each.node).value_or(each.incarnation) != each.incarnation;
-      if (SYNOD_MUTANT(newcomers_keep_stray_disks, differs, false))
-        log_.put_note(incarnation_note(each.node), "");
+      if (differs) log_.put_note(incarnation_note(each.node), "");
     }
   }
 
@@ -427,7 +412,7 @@ class history_guard {
   void collect_marks() {
     marks_.add_to(shared_);
     leadership const role = replica_.core().leadership();
-    if (SYNOD_MUTANT(leaders_leave_no_mark, !role.leads, true)) return;
+    if (!role.leads) return;
     durable_position const own{role.ballot.value, replica_.core().observe().on_disk.last().value};
     shared_.merge({options_.self, {log_.incarnation(), log_.current_life(), own}});
   }
@@ -490,5 +475,3 @@ class history_guard {
 };
 
 }  // namespace synod::inline SYNOD_ABI::runtime
-
-#include "synod/base/detail/restore_macros.inc"

@@ -2,21 +2,19 @@
 // A member's part in the logged initial state and in eras.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <cstdint>
 #include <functional>
 #include <optional>
 #include <string>
 #include <utility>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/replica/detail/history_entries.hpp"
 #include "synod/runtime/node/initial_state_check.hpp"
 #include "synod/runtime/node/node_reports.hpp"
 #include "synod/runtime/plain/plain_ports.hpp"
-#include "synod/service/any_log.hpp"
-#include "synod/service/era_options.hpp"
+#include "synod/service/detail/any_log.hpp"
+#include "synod/service/detail/era_options.hpp"
 
 namespace synod::inline SYNOD_ABI::runtime {
 
@@ -50,5 +48,3 @@ class history_watch {
 };
 
 }  // namespace synod::inline SYNOD_ABI::runtime
-
-#include "synod/base/detail/restore_macros.inc"

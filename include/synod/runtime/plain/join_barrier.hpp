@@ -3,16 +3,13 @@
 // force. Earlier configurations may name its ID as a voter, but mean a previous holder of that ID.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <charconv>
 #include <concepts>
 #include <cstdint>
 #include <string>
 #include <string_view>
 
-#include "synod/base/abi.hpp"
-#include "synod/base/mutant.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/raft/message.hpp"
 #include "synod/runtime/node/node_notes.hpp"
 
@@ -41,8 +38,7 @@ class join_barrier {
   /// Whether a log that ends at `last` lacks entries that were committed when this node joined.
   bool is_ahead_of(log_position last) const noexcept {
     // Only a forced recovery puts an entry of a later term below that index.
-    if (SYNOD_MUTANT(recovered_joiner_never_leads, last.ballot > joined_at_.ballot, false))
-      return false;
+    if (last.ballot > joined_at_.ballot) return false;
     return last.index < joined_at_.index;
   }
 
@@ -56,8 +52,7 @@ class join_barrier {
     if (message.type != type::append) return message.type == type::snapshot;
     // A new leader's commit index may predate the removal of the previous holder; its first probe
     // does not. It repeats that probe until it gets a reply.
-    if (SYNOD_MUTANT(joins_at_stale_commit, message.commit < message.position.index, false))
-      return false;
+    if (message.commit < message.position.index) return false;
     if (message.commit > joined_at_.index) record({message.commit, message.term});
     return true;
   }
@@ -84,5 +79,3 @@ class join_barrier {
 };
 
 }  // namespace synod::inline SYNOD_ABI::runtime
-
-#include "synod/base/detail/restore_macros.inc"

@@ -2,8 +2,6 @@
 // The nodes of a `local_cluster`. They do not depend on its machine, so they are compiled once.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <cstddef>
 #include <cstdint>
 #include <memory>
@@ -13,18 +11,18 @@
 #include <utility>
 #include <vector>
 
-#include "synod/base/any_duration.hpp"
-#include "synod/base/contract.hpp"
+#include "synod/base/detail/any_duration.hpp"
+#include "synod/base/detail/contract.hpp"
 #include "synod/base/detail/linkage.hpp"
 #include "synod/base/reply.hpp"
 #include "synod/machine/sessions.hpp"
-#include "synod/net/loopback.hpp"
+#include "synod/net/detail/loopback.hpp"
 #include "synod/raft/core.hpp"
 #include "synod/replica/replica.hpp"
 #include "synod/runtime/calls/any_machine.hpp"
 #include "synod/runtime/calls/outstanding_calls.hpp"
 #include "synod/runtime/calls/virtual_client.hpp"
-#include "synod/service/call_type.hpp"
+#include "synod/service/detail/call_type.hpp"
 #include "synod/store/memory_log.hpp"
 
 namespace synod::inline SYNOD_ABI::runtime {
@@ -42,6 +40,12 @@ struct local_client {
       nullptr;  // calls through `replicated`, whose tickets have this bit
   static constexpr std::uint64_t concurrent_bit = std::uint64_t{1} << 60;
 
+  detail::date_use dates = detail::date_use::none;
+
+  detail::date_use synod_date_use() const noexcept { return dates; }
+  static std::optional<std::uint64_t> synod_date(instant now) noexcept {
+    return detail::simulated_unix_ms + now.ns / 1'000'000;
+  }
   void on_answer(ticket id, answer const& what) noexcept;
   void disconnect();
 };
@@ -166,5 +170,3 @@ class local_nodes {
 #if !defined(SYNOD_LINKS_LIBRARY)
 #include "synod/runtime/plain/local_nodes.ipp"
 #endif
-
-#include "synod/base/detail/restore_macros.inc"

@@ -2,8 +2,6 @@
 // The definitions of runtime/plain/local_nodes.hpp.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include "synod/runtime/plain/local_nodes.hpp"
 
 namespace synod::inline SYNOD_ABI::runtime {
@@ -30,6 +28,7 @@ SYNOD_INLINE local_nodes::local_nodes(std::size_t nodes, std::span<detail::call_
       initial_(make_machine(std::move(initial))),
       nodes_(nodes),
       net_(names(nodes)) {
+  client_.dates = initial_.synod_features().dates;
   client_.concurrent = &concurrent_->pending;
   SYNOD_EXPECTS_OF(by, nodes >= 1 && nodes <= max_group_size, "local_cluster: 1 to 7 nodes");
   membership who;
@@ -260,5 +259,3 @@ SYNOD_INLINE void local_nodes::turn(instant limit) {
 }
 
 }  // namespace synod::inline SYNOD_ABI::runtime
-
-#include "synod/base/detail/restore_macros.inc"

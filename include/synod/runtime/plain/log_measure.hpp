@@ -2,16 +2,14 @@
 // How much of its volume the log of a plain node takes, and how much is left.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <algorithm>
 #include <cstdint>
 #include <optional>
 #include <utility>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/runtime/node/space_rules.hpp"
-#include "synod/service/any_log.hpp"
+#include "synod/service/detail/any_log.hpp"
 
 namespace synod::inline SYNOD_ABI::runtime {
 
@@ -55,5 +53,3 @@ class log_measure {
 };
 
 }  // namespace synod::inline SYNOD_ABI::runtime
-
-#include "synod/base/detail/restore_macros.inc"

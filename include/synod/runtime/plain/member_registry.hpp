@@ -5,8 +5,6 @@
 // before it has a configuration that gives this holder a vote, and before it hears from the holder.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <concepts>
 #include <cstdint>
 #include <map>
@@ -17,8 +15,8 @@
 #include <utility>
 #include <vector>
 
-#include "synod/base/abi.hpp"
-#include "synod/hash/xxh3.hpp"
+#include "synod/base/detail/abi.hpp"
+#include "synod/hash/detail/xxh3.hpp"
 #include "synod/raft/message.hpp"
 #include "synod/replica/detail/logged_commands.hpp"
 #include "synod/runtime/node/admission.hpp"
@@ -65,8 +63,7 @@ class member_registry {
   bool is_new_holder() const noexcept { return is_empty_ && generation() != 0; }
   bool may_campaign(log_position configuration) const noexcept {
     member_record const* const own = table_.find(self_);
-    return takes_part_ && (own == nullptr || SYNOD_MUTANT(reused_ids_lead_early,
-                                                          own->is_meant_by(configuration), true));
+    return takes_part_ && (own == nullptr || own->is_meant_by(configuration));
   }
   bool is_applicant(node_id node) const {
     auto const found = peers_.find(node);
@@ -121,15 +118,12 @@ class member_registry {
     member_record const* const record = table_.find(from);
     if (record == nullptr) return true;
     auto const link = peers_.find(from);
-    if (SYNOD_MUTANT(earlier_holders_count,
-                     link == peers_.end() || record->disk != link->second.disk, false))
-      return false;
+    if (link == peers_.end() || record->disk != link->second.disk) return false;
     // An older configuration means an earlier holder, for which this one must not be counted.
     auto const& group = core.members();
     if (!raft::is_reply(message.type) || record->is_meant_by(group.at)) return true;
     group_member const* const member = group.who.find(from);
-    return SYNOD_MUTANT(joiners_elect_obsolete_nodes,
-                        core.leadership().leads && (member == nullptr || !member->votes()), true);
+    return core.leadership().leads && (member == nullptr || !member->votes());
   }
 
   /// On a leader that has applied an entry of its term. Returns a framed entry; usually none.
@@ -183,8 +177,7 @@ class member_registry {
     if (!is_empty_) update();
     if (!is_empty_ || !is_supported_ || table_.find(self_) != nullptr) return true;
     auto const link = peers_.find(from);
-    return SYNOD_MUTANT(empty_node_takes_any_id,
-                        link != peers_.end() && link->second.logs_no_members, true);
+    return link != peers_.end() && link->second.logs_no_members;
   }
   void update() {
     member_record const* const own = table_.find(self_);
@@ -213,5 +206,3 @@ class member_registry {
 };
 
 }  // namespace synod::inline SYNOD_ABI::runtime
-
-#include "synod/base/detail/restore_macros.inc"

@@ -1,11 +1,9 @@
 // SPDX-License-Identifier: BSL-1.0
-// Which disk holds each node ID, and in which generation (docs/decisions/0032).
+// Which disk holds each node ID, and in which generation (docs/internals.md).
 //
 // A leader logs a vacancy before it adds an ID to the group, and assigns the ID to a disk only
 // while the ID has no vote. Initial members have no record, which means generation 0.
 #pragma once
-
-#include "synod/base/detail/suspend_macros.inc"
 
 #include <algorithm>
 #include <cstddef>
@@ -17,7 +15,7 @@
 #include <tuple>
 #include <vector>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/consensus/log.hpp"
 #include "synod/consensus/payload.hpp"
 #include "synod/runtime/node/node_list.hpp"
@@ -103,7 +101,7 @@ inline std::optional<member_table> next_table(member_table const& current, node_
     } else if (record == nullptr && each.generation == application::existing) {
       put({each.node, next.version, each.disk, {{1}, {}}});
     } else if (current.is_vacant(each.node) && each.generation == record->generation &&
-               SYNOD_MUTANT(voter_changes_its_disk, !member->votes(), true)) {
+               !member->votes()) {
       put({each.node, record->generation, each.disk, commit});
     }
   }
@@ -170,5 +168,3 @@ inline std::vector<std::byte> framed_table(member_table const& table) {
 }
 
 }  // namespace synod::inline SYNOD_ABI::runtime
-
-#include "synod/base/detail/restore_macros.inc"

@@ -2,8 +2,6 @@
 // The options of a plain node, checked and converted once.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <algorithm>
 #include <cstdint>
 #include <optional>
@@ -11,9 +9,9 @@
 #include <string_view>
 #include <utility>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/machine/sessions.hpp"
-#include "synod/replica/options.hpp"
+#include "synod/replica/detail/options.hpp"
 #include "synod/runtime/calls/outstanding_calls.hpp"
 #include "synod/runtime/node/checked_options.hpp"
 #include "synod/runtime/node/memory_plan.hpp"
@@ -21,9 +19,9 @@
 #include "synod/runtime/node/node_reports.hpp"
 #include "synod/runtime/plain/history_claim.hpp"
 #include "synod/runtime/plain/service_tuning.hpp"
-#include "synod/service/service_options.hpp"
-#include "synod/wire/peer_hello.hpp"
-#include "synod/wire/peer_options.hpp"
+#include "synod/service/detail/service_options.hpp"
+#include "synod/wire/detail/peer_hello.hpp"
+#include "synod/wire/detail/peer_options.hpp"
 
 namespace synod::inline SYNOD_ABI::runtime {
 
@@ -112,5 +110,3 @@ inline node_settings settings_of(service_options const& options, service_tuning 
 }
 
 }  // namespace synod::inline SYNOD_ABI::runtime
-
-#include "synod/base/detail/restore_macros.inc"

@@ -6,8 +6,6 @@
 // `access_note`, of which the highest counts. It precedes all consensus messages on a link.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
@@ -17,10 +15,9 @@
 #include <string_view>
 #include <vector>
 
-#include "synod/base/abi.hpp"
-#include "synod/base/mutant.hpp"
-#include "synod/base/protocol_version.hpp"
-#include "synod/replica/forwarded_request.hpp"
+#include "synod/base/detail/abi.hpp"
+#include "synod/base/detail/protocol_version.hpp"
+#include "synod/replica/detail/forwarded_request.hpp"
 #include "synod/runtime/node/node_notes.hpp"
 #include "synod/runtime/node/node_probe.hpp"
 #include "synod/runtime/plain/node_settings.hpp"
@@ -65,7 +62,7 @@ class peer_access {
     if ((!is_closed() && changes_ == 0) || table.protocol_of(peer) < one_history_version) return;
     forwarded_request what;
     what.type = forwarded_type::access;
-    what.number = SYNOD_MUTANT(rules_stay_with_their_node, changes_, std::uint64_t{0});
+    what.number = changes_;
     std::string const list = adapters::text_of_peers(listed_);
     table.send(peer, what, std::as_bytes(std::span{list}));
   }
@@ -73,7 +70,7 @@ class peer_access {
   void receive(auto& table, node_id from, forwarded_request const& what,
                std::span<std::byte const> list, node_list const& members) {
     if (find_node(listed_, from) != nullptr && find_node(members, from) == nullptr) return;
-    if (SYNOD_MUTANT(peers_keep_their_lists, true, false)) merge(list);
+    merge(list);
     if (what.number <= changes_ || (what.number % 2 == 0 && !is_member(from, members))) return;
     if (what.number % 2 != changes_ % 2) {
       options_.reports(report_level::warning, std::string{"the cluster "} +
@@ -91,7 +88,7 @@ class peer_access {
   bool is_closed() const noexcept {
     bool const has_rules =
         options_.tuning.synod_access != nullptr && options_.tuning.synod_access->has_rules;
-    return SYNOD_MUTANT(anyone_joins, has_tls_ || has_rules || changes_ % 2 != 0, false);
+    return has_tls_ || has_rules || changes_ % 2 != 0;
   }
   /// After a restart, `members` is the list of the options until the log has been replayed.
   bool is_member(node_id node, node_list const& members) const {
@@ -138,5 +135,3 @@ class peer_access {
 };
 
 }  // namespace synod::inline SYNOD_ABI::runtime
-
-#include "synod/base/detail/restore_macros.inc"

@@ -2,8 +2,6 @@
 // The peer protocol of a plain service (runtime/wire/peer_frames.hpp) on `peer_links`.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <algorithm>
 #include <cstdint>
 #include <map>
@@ -13,13 +11,13 @@
 #include <utility>
 #include <vector>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/runtime/node/admission.hpp"
 #include "synod/runtime/node/peer_links.hpp"
 #include "synod/runtime/node/report_once.hpp"
 #include "synod/runtime/wire/frame_lanes.hpp"
-#include "synod/wire/peer_handler.hpp"
-#include "synod/wire/peer_hello.hpp"
+#include "synod/wire/detail/peer_handler.hpp"
+#include "synod/wire/detail/peer_hello.hpp"
 
 namespace synod::inline SYNOD_ABI::runtime {
 
@@ -198,8 +196,7 @@ class peer_table final : private link_protocol {
   /// An address may be wrong, and correcting it takes a quorum. So a peer that keeps
   /// dialing while this node does not reach it is admitted.
   bool may_dial_us(peer const& known) const {
-    return known.is_guest ||
-           SYNOD_MUTANT(wrong_addresses_part_nodes, known.wrong_way_dials >= 2 && has_run(), false);
+    return known.is_guest || (known.wrong_way_dials >= 2 && has_run());
   }
   /// Whether a failed dial means nothing: the other side dials, and still has time to.
   bool is_greeting(node_id node) const {
@@ -228,7 +225,7 @@ class peer_table final : private link_protocol {
     }
   }
   void expect_absence() {
-    if (SYNOD_MUTANT(absent_peers_are_not_greeted, extends_hello && !follows_log_, false))
+    if (extends_hello && !follows_log_)
       absent_alarm_.set(host_.now() + links_.options().longest_pause);
   }
   void close_reconnecting() {
@@ -431,7 +428,7 @@ class peer_table final : private link_protocol {
           (!is_greeting(node) && !(is_wrong_way && peers_.at(node).is_refused)))
         report(link, text);
       // Another node may be listening there.
-      return links_.back_off(node, SYNOD_MUTANT(refusals_keep_the_address, !is_wrong_way, false));
+      return links_.back_off(node, !is_wrong_way);
     }
     peer* const known = link.hello ? find(link.hello->from.node) : nullptr;
     if (known != nullptr && is_wrong_way) {
@@ -503,5 +500,3 @@ class peer_table final : private link_protocol {
 };
 
 }  // namespace synod::inline SYNOD_ABI::runtime
-
-#include "synod/base/detail/restore_macros.inc"

@@ -2,14 +2,12 @@
 // The calls of a program that is no node of its plain service, without I/O.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <exception>
 #include <optional>
 #include <span>
 #include <utility>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/runtime/node/call_host.hpp"
 #include "synod/runtime/plain/service_client.hpp"
 
@@ -52,5 +50,3 @@ class plain_client final : public adapters::call_host {
 };
 
 }  // namespace synod::inline SYNOD_ABI::runtime
-
-#include "synod/base/detail/restore_macros.inc"

@@ -2,8 +2,6 @@
 // Serves the remote clients of a plain node.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <cstddef>
 #include <optional>
 #include <span>
@@ -11,7 +9,7 @@
 #include <variant>
 #include <vector>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/runtime/plain/client_table.hpp"
 #include "synod/runtime/plain/plain_identity.hpp"
 #include "synod/runtime/plain/plain_status.hpp"
@@ -103,5 +101,3 @@ class plain_clients final : private client_handler {
 };
 
 }  // namespace synod::inline SYNOD_ABI::runtime
-
-#include "synod/base/detail/restore_macros.inc"

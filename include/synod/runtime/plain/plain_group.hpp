@@ -2,8 +2,6 @@
 // The replica of a plain node with its log, as the only group of a `group_host`.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
@@ -16,8 +14,7 @@
 #include <utility>
 #include <vector>
 
-#include "synod/base/abi.hpp"
-#include "synod/base/mutant.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/raft/description.hpp"
 #include "synod/runtime/node/hosted_group.hpp"
 #include "synod/runtime/node/node_notes.hpp"
@@ -71,6 +68,7 @@ class plain_group final : private log_owner,
     any_core::options const core = core_options(kind);
     replica_options const chosen = replica_options_for(initial);
     history_.start(initial);
+    note_clock(settings_.self, driver_.unix_ms());
     if (host_.check.is_enabled()) {
       check.hasher = make_hasher();
       check.describe_format(initial.inner());
@@ -106,7 +104,7 @@ class plain_group final : private log_owner,
     catch_up_.received(*replica_, message, at);
   }
   void on_disconnected(node_id peer) noexcept {
-    may_be_cut_off_ = SYNOD_MUTANT(appends_when_cut_off, true, false);
+    may_be_cut_off_ = true;
     replica_->disconnected(peer, now());
   }
   void poll() noexcept {
@@ -139,6 +137,11 @@ class plain_group final : private log_owner,
   void hand_over(node_id to) noexcept {
     if (is_running() && core().synod_changes_members()) replica_->transfer_leadership(to, now());
   }
+  /// Before a stop, after which nobody may know the time since the last entry.
+  void log_time() noexcept {
+    if (is_running()) replica_->synod_log_time(replicated_clock::granularity, now());
+  }
+  void note_clock(node_id of, std::uint64_t unix_ms) { clock_.note(of, unix_ms, now()); }
   /// False as `replica::take_snapshot`, or if it would not fit on the disk. After `stop`, it is
   /// taken in place.
   bool take_snapshot() noexcept {
@@ -151,6 +154,17 @@ class plain_group final : private log_owner,
   /// `is_ready` is asked rarely.
   void watch_history(std::function<bool()> const& is_ready, node_reports const& reports) {
     history_.turn(state(), is_ready, log(), reports);
+  }
+  /// Returns this node's wall clock, if that is due to be sent to the peers.
+  std::optional<std::uint64_t> read_clock(instant at) {
+    if (!clock_.is_due(at)) return std::nullopt;
+    if (is_typed()) replica_->synod_log_time(longest_unlogged_time, at);
+    if (!uses_dates()) return std::nullopt;
+    note_clock(settings_.self, driver_.unix_ms());
+    if (std::string const why = clock_.take_warning(settings_.self, state().unix_ms(), at);
+        !why.empty())
+      report(report_level::warning, why);
+    return driver_.unix_ms();
   }
   void end_turn(instant at) noexcept {
     if (is_restart_ && links_->connected() != 0 && leader())
@@ -173,6 +187,10 @@ class plain_group final : private log_owner,
   bool hands_over() const noexcept { return is_running() && is_connected(core().successor()); }
   /// The `protocol_version` that all nodes have agreed on; 0: none yet.
   std::uint32_t protocol() const noexcept { return replica_ ? state().protocol() : 0; }
+  /// Whether no member can be of a release before the `evolution_version`.
+  bool has_left_old_releases() const noexcept {
+    return protocol() >= evolution_version || state().inner().agreed().in_force.has_names();
+  }
   /// Whether it leads without connections to a quorum.
   bool is_cut_off() const noexcept {
     if (!is_running() || !leads()) return false;
@@ -231,6 +249,13 @@ class plain_group final : private log_owner,
   bool may_campaign(any_core const& asking) const noexcept { return links_->may_campaign(asking); }
   instant now() const noexcept { return driver_.now(); }
   instant lease_clock() const noexcept { return driver_.lease_clock(); }
+  cluster_clock const& clock() const noexcept { return clock_; }
+  /// The first announcement of a typed machine will have names.
+  bool may_log_dates() const noexcept {
+    if (protocol() >= evolution_version) return true;
+    return (has_left_old_releases() || (is_typed() && !state().inner().has_agreed())) &&
+           links_->oldest_protocol() >= evolution_version;
+  }
   void on_progress() noexcept { turns_.poll_soon(); }
   std::unique_ptr<state_hasher<state_type>> make_hasher() const {
     return workers_.hasher ? workers_.hasher() : std::make_unique<state_hasher<state_type>>();
@@ -249,14 +274,14 @@ class plain_group final : private log_owner,
     return transmit(to, what, bytes);
   }
   bool has_replica_on(node_id node) const noexcept {
-    return !core().synod_changes_members() ||
-           SYNOD_MUTANT(former_members_block_writes, core().members().who.find(node) != nullptr,
-                        true);
+    return !core().synod_changes_members() || core().members().who.find(node) != nullptr;
   }
   void settle(instant at, std::uint64_t slack) noexcept {
     base::settle(at, slack);
     if (!disk) return;
     if (std::string const news = disk->take_news(); !news.empty()) report(report_level::info, news);
+    if (std::string const failed = disk->take_warning(); !failed.empty())
+      report(report_level::warning, failed);
     std::string const why = disk->unready();
     if (!std::exchange(has_hung_database_, !why.empty()) && has_hung_database_)
       report(report_level::warning, why);
@@ -267,6 +292,9 @@ class plain_group final : private log_owner,
   }
 
  private:
+  /// What an idle service loses if all its nodes crash.
+  static constexpr duration longest_unlogged_time = seconds(60);
+
   static host_settings host_settings_of(node_settings const& node) {
     return {.self = node.self,
             .heartbeat = node.heartbeat,
@@ -332,6 +360,7 @@ class plain_group final : private log_owner,
   group_host<plain_group> host_;                // has this group from `join_host` on
   history_watch history_;
   log_measure measure_;
+  cluster_clock clock_;
   bool is_restart_ = false;  // until its first state check, which does not wait
   bool has_hung_database_ = false;
   bool may_be_cut_off_ = false;  // a connection has ended, and no command was accepted since
@@ -340,5 +369,3 @@ class plain_group final : private log_owner,
 using plain_replica = plain_group::replica_type;
 
 }  // namespace synod::inline SYNOD_ABI::runtime
-
-#include "synod/base/detail/restore_macros.inc"

@@ -2,17 +2,15 @@
 // The `cluster_identity` of a plain node.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <algorithm>
 #include <cstdint>
 
-#include "synod/base/abi.hpp"
-#include "synod/base/protocol_version.hpp"
+#include "synod/base/detail/abi.hpp"
+#include "synod/base/detail/protocol_version.hpp"
 #include "synod/runtime/node/cluster_history.hpp"
 #include "synod/runtime/node/cluster_identity.hpp"
 #include "synod/runtime/plain/plain_group.hpp"
-#include "synod/service/era_options.hpp"
+#include "synod/service/detail/era_options.hpp"
 
 namespace synod::inline SYNOD_ABI::runtime {
 
@@ -43,5 +41,3 @@ inline std::uint64_t identity_version(plain_group const& group) noexcept {
 }
 
 }  // namespace synod::inline SYNOD_ABI::runtime
-
-#include "synod/base/detail/restore_macros.inc"

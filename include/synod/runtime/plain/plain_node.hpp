@@ -3,8 +3,6 @@
 // requests of its callers and clients, and its status. It does no I/O.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <algorithm>
 #include <cstdint>
 #include <exception>
@@ -14,7 +12,7 @@
 #include <string>
 #include <utility>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/runtime/plain/plain_clients.hpp"
 #include "synod/runtime/plain/plain_node_base.hpp"
 #include "synod/runtime/plain/plain_startup.hpp"
@@ -41,6 +39,7 @@ class plain_node final : public plain_node_base, private turn_trigger {
       if (clients_) clients_->table().on_answer(id, what);
     };
     peers_.on_fenced = [this](service_error const& why) { fail(why); };
+    peers_.on_finalize = [this] { requests_.finalize_upgrade(), poll_soon(); };
   }
 
   void turn() noexcept override {
@@ -54,6 +53,8 @@ class plain_node final : public plain_node_base, private turn_trigger {
         instant const end = now();
         peers_.change_members(end);
         peers_.report_news();
+        peers_.exchange_clock(end);
+        requests_.report_upgrade(end);
         group_.end_turn(end);
         peers_.exchange_space(end);
         schedule_poll(end);
@@ -97,6 +98,7 @@ class plain_node final : public plain_node_base, private turn_trigger {
     turn_soon();
   }
   void prepare_to_stop(std::function<void()> const& ready) override {
+    group_.log_time();
     group_.hand_over({});
     if (!group_.hands_over()) return ready();
     ready_to_stop_ = ready;
@@ -132,6 +134,12 @@ class plain_node final : public plain_node_base, private turn_trigger {
             backups_ && backups_->holds_download() ? 1 : 0);
     auto const members = status_.summary().members;
     write_nodes(own, members.size(), down_among(members));
+    write_readiness(own, unready());
+    own.add("uncommitted_entries", "Entries that this leader has not committed; 0 on a follower.",
+            group_.uncommitted_entries());
+    own.add("sealed", "Whether a final backup has sealed the cluster.",
+            plain_state::history_access::of(group_.state()).is_sealed ? 1 : 0);
+    write_upgrade(own, requests_.upgrade(), settings_.id);
     return synod::to_text(current_metrics()) + own.take();
   }
   detail::status_report status() const override { return status_.tables(); }
@@ -230,5 +238,3 @@ std::unique_ptr<plain_node_base> make_plain_node(plain_environment environment,
 }
 
 }  // namespace synod::inline SYNOD_ABI::runtime
-
-#include "synod/base/detail/restore_macros.inc"

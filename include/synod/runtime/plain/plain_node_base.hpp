@@ -2,8 +2,6 @@
 // A node of a plain service as its drivers see it. plain_node.hpp has the implementation.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <cstdint>
 #include <functional>
 #include <memory>
@@ -11,7 +9,7 @@
 #include <string>
 #include <utility>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/runtime/node/node.hpp"
 #include "synod/runtime/plain/node_settings.hpp"
 #include "synod/runtime/plain/plain_ports.hpp"
@@ -76,5 +74,3 @@ template <class Node = plain_node>
 std::unique_ptr<plain_node_base> make_plain_node(plain_environment, node_settings, plain_setup);
 
 }  // namespace synod::inline SYNOD_ABI::runtime
-
-#include "synod/base/detail/restore_macros.inc"

@@ -2,8 +2,6 @@
 // A plain node's connections to its peers, its identity among them, and changes of the members.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
@@ -15,8 +13,8 @@
 #include <utility>
 #include <vector>
 
-#include "synod/base/abi.hpp"
-#include "synod/base/protocol_version.hpp"
+#include "synod/base/detail/abi.hpp"
+#include "synod/base/detail/protocol_version.hpp"
 #include "synod/runtime/node/fence_error.hpp"
 #include "synod/runtime/plain/history_guard.hpp"
 #include "synod/runtime/plain/member_registry.hpp"
@@ -40,6 +38,8 @@ class plain_peers final : private group_links {
 
   /// The node must stop: it is of a second cluster, or its directory is an old copy.
   std::function<void(service_error const&)> on_fenced;
+  /// An operator has finalized an upgrade, and this node is taken for the leader.
+  std::function<void()> on_finalize;
 
   // --- start and stop ---
 
@@ -96,6 +96,11 @@ class plain_peers final : private group_links {
     reports_.snapshots(group_.replica().counters(), group_.replica().applied());
   }
   void exchange_space(instant at) { space_.serve(*table_, at); }
+  void exchange_clock(instant at) {
+    auto const unix_ms = group_.read_clock(at);
+    if (!unix_ms) return;
+    for (node_id const peer : table_->connected_peers()) send_clock(peer, *unix_ms);
+  }
 
   // --- how it stands ---
 
@@ -148,6 +153,12 @@ class plain_peers final : private group_links {
         group_.services().receive(group_, from, bytes, now());
         return turns_.poll_soon();
       case forwarded_type::hand_over: group_.hand_over({what.number}); return turns_.poll_soon();
+      case forwarded_type::clock:
+        group_.note_clock(from, what.number);
+        // A program without a calendar sends its clock only to one that needs it.
+        if (!group_.uses_dates()) send_clock(from, alarms_.driver().unix_ms());
+        return turns_.poll_soon();
+      case forwarded_type::finalize_upgrade: return on_finalize();
       case forwarded_type::space:
         group_.services().space.receive(from, space_exchange::read(what));
         return turns_.turn();
@@ -166,6 +177,7 @@ class plain_peers final : private group_links {
     reports_.connected(peer, in);
     group_.check.is_unchecked = true;  // the peer may have missed the last check
     space_.connected(peer);
+    if (group_.uses_dates()) send_clock(peer, alarms_.driver().unix_ms());
     if (changes_) changes_->connected(peer);
     turns_.poll_soon();
   }
@@ -238,6 +250,12 @@ class plain_peers final : private group_links {
                   "service: the initial members take more than 64 characters");
     return who;
   }
+  void send_clock(node_id to, std::uint64_t unix_ms) {
+    forwarded_request what;
+    what.type = forwarded_type::clock;
+    what.number = unix_ms;
+    if (protocol_of(to) >= evolution_version) (void)send(to, what, {});
+  }
   void receive_claim(node_id from, std::span<std::byte const> bytes) {
     std::uint64_t const before = members_.changes();
     guard_->receive_claim(from, bytes);
@@ -265,6 +283,12 @@ class plain_peers final : private group_links {
     peer_link const* const link = is_open_ ? table_->link_to(peer) : nullptr;
     return link != nullptr ? &link->lanes() : nullptr;
   }
+  std::uint32_t oldest_protocol() const override {
+    std::uint32_t oldest = group_.state().limits().known_protocol;
+    if (!is_open_) return oldest;
+    for (node_id const peer : connected_peers()) oldest = std::min(oldest, protocol_of(peer));
+    return oldest;
+  }
   std::vector<node_id> connected_peers() const override { return table_->connected_peers(); }
   bool may_campaign(any_core const& core) const noexcept override {
     return guard_ && guard_->may_campaign(core);
@@ -291,5 +315,3 @@ class plain_peers final : private group_links {
 };
 
 }  // namespace synod::inline SYNOD_ABI::runtime
-
-#include "synod/base/detail/restore_macros.inc"

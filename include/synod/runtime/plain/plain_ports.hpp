@@ -2,8 +2,6 @@
 // What the parts of a plain node need from each other, and from the driver.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <cstddef>
 #include <cstdint>
 #include <functional>
@@ -12,9 +10,9 @@
 #include <span>
 #include <vector>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/machine/sessions.hpp"
-#include "synod/replica/forwarded_request.hpp"
+#include "synod/replica/detail/forwarded_request.hpp"
 #include "synod/runtime/calls/any_machine.hpp"
 #include "synod/runtime/node/disk_state.hpp"
 #include "synod/runtime/node/snapshot_worker.hpp"
@@ -48,6 +46,8 @@ class group_links {
   virtual bool send(node_id to, forwarded_request const&, std::span<std::byte const>) noexcept = 0;
   /// Null unless the peer is connected.
   virtual link_lanes const* lanes_to(node_id peer) const noexcept = 0;
+  /// Of this node and the connected ones.
+  virtual std::uint32_t oldest_protocol() const = 0;
   virtual std::vector<node_id> connected_peers() const = 0;
   virtual std::size_t connected() const noexcept = 0;
   virtual bool may_campaign(any_core const&) const noexcept = 0;
@@ -72,5 +72,3 @@ struct plain_workers {
 };
 
 }  // namespace synod::inline SYNOD_ABI::runtime
-
-#include "synod/base/detail/restore_macros.inc"

@@ -3,8 +3,6 @@
 // allows them.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <cstddef>
 #include <cstdint>
 #include <optional>
@@ -13,13 +11,13 @@
 #include <utility>
 #include <vector>
 
-#include "synod/base/abi.hpp"
-#include "synod/base/mutant.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/runtime/calls/call_adapter.hpp"
 #include "synod/runtime/calls/client_calls.hpp"
 #include "synod/runtime/calls/outstanding_calls.hpp"
 #include "synod/runtime/calls/read_barrier.hpp"
 #include "synod/runtime/node/client_guard.hpp"
+#include "synod/runtime/node/upgrade_report.hpp"
 #include "synod/runtime/plain/command_admission.hpp"
 #include "synod/runtime/plain/plain_group.hpp"
 #include "synod/runtime/plain/plain_peers.hpp"
@@ -67,7 +65,17 @@ class plain_requests {
       peers_.reports().info(wait_text(awaited));
   }
 
+  void report_upgrade(instant now) {
+    if (now < reports_next_) return;
+    reports_next_ = now + seconds(1);
+    if (std::string const line = upgrades_.note(upgrade()); !line.empty())
+      peers_.reports().info(line);
+  }
+
   // --- requests ---
+
+  /// Has an effect only on the leader.
+  void finalize_upgrade() noexcept { announcer_.finalize(); }
 
   /// Of the node's own calls.
   void propose(ticket id, payload entries, flow_id flow = {}) noexcept {
@@ -85,13 +93,17 @@ class plain_requests {
   /// See `replica::query_until_cancelled`.
   void query(ticket id, std::span<std::byte const> question, flow_id flow = {}) noexcept {
     if (has_read_barrier(question)) return read_barrier(id);
-    group_.replica().query_until_cancelled(id, question, group_.now(), flow);
+    with_adapted_query(id, question, [&](auto bytes) {
+      group_.replica().query_until_cancelled(id, bytes, group_.now(), flow);
+    });
   }
   /// Linearizable while this node may have another history than its cluster.
   void query_stale(ticket id, std::span<std::byte const> question, log_index min_index,
                    flow_id flow) noexcept {
     if (!peers_.takes_part()) return query(id, question, flow);
-    group_.replica().query_stale(id, question, min_index, group_.now(), flow);
+    with_adapted_query(id, question, [&](auto bytes) {
+      group_.replica().query_stale(id, bytes, min_index, group_.now(), flow);
+    });
   }
   void read_barrier(ticket id) noexcept { group_.replica().read_barrier(id, group_.now()); }
   bool cancel_query(ticket id) noexcept {
@@ -106,6 +118,11 @@ class plain_requests {
   std::size_t max_proposal_bytes() const noexcept { return settings_.replica.max_batch_bytes; }
   /// All but the figures on connections.
   limit_metrics limits() const noexcept { return admission_.metrics(); }
+  /// As this node's replica has it.
+  upgrade_status upgrade() const {
+    if (!group_.has_replica() || !group_.is_typed()) return {};
+    return logged_upgrade(typed(), readers_of_log(settings_.self, group_.core(), peers_.nodes()));
+  }
   /// Empty once commands can be executed.
   std::string unready() const {
     if (group_.is_typed() && !announcer_.is_announced()) return "announcing its version";
@@ -130,7 +147,16 @@ class plain_requests {
   /// Precedes all calls, so that the log records a typed machine's version from its start.
   void announce(instant now) {
     if (group_.is_typed() && group_.is_running())
-      group_.propose_here(announcer_.due(group_.core(), typed(), peers_.nodes(), own_calls_, now));
+      group_.propose_here(announcer_.due(group_.core(), typed(), peers_.nodes(), own_calls_, now,
+                                         !group_.replica().synod_lacks_date()));
+  }
+
+  void with_adapted_query(ticket id, std::span<std::byte const> query, auto const& run) noexcept {
+    call_adapter<any_machine> const adapt{catalog_, typed(), max_proposal_bytes()};
+    std::vector<std::byte> const adapted = adapt.query(query);
+    if (adapt.has_described && !group_.has_left_old_releases())
+      return group_.respond(id, refused(refusal::full));
+    run(adapted.empty() ? query : std::span{adapted});
   }
 
   void propose_admitted(ticket id, payload entries, flow_id flow) noexcept {
@@ -146,7 +172,8 @@ class plain_requests {
         must_wait = must_wait || (is_early && catalog_.find(call) != nullptr);
         return adapt(call);
       });
-      if (must_wait) return respond(refused(refusal::full));
+      if (must_wait || (adapt.has_described && !group_.has_left_old_releases()))
+        return respond(refused(refusal::full));
     }
     if (!adapted.empty()) {
       entries = fitting_prefix({adapted, entries.entries}, max_proposal_bytes(), respond);
@@ -195,9 +222,7 @@ class plain_requests {
     any_log& log = group_.log();
     std::string const count = std::to_string(retired);
     bool const is_new = log.note(retired_calls_note).value_or("0") != count;
-    if (SYNOD_MUTANT(newcomers_get_retired_calls, false, true) ||
-        SYNOD_MUTANT(compacts_at_every_start, !is_new, retired == 0))
-      return;
+    if (!is_new) return;
     if (auto const held = log.snapshot()) log.compact(held->at.index);
     log.put_note(retired_calls_note, count);
   }
@@ -209,11 +234,12 @@ class plain_requests {
   command_admission<plain_group> admission_;
   call_catalog catalog_;           // empty for a byte-level machine
   bool stamps_own_calls_ = false;  // so that their leases have an owner too
-  version_announcer announcer_{settings_.self, seconds(1)};  // never runs for a byte-level machine
-  std::optional<node_id> leader_;                            // in the previous turn
+  // It never runs for a byte-level machine.
+  version_announcer announcer_{settings_.self, seconds(1), settings_.holds_upgrades};
+  upgrade_log upgrades_;
+  instant reports_next_;
+  std::optional<node_id> leader_;  // in the previous turn
   node_id reported_as_awaited_;
 };
 
 }  // namespace synod::inline SYNOD_ABI::runtime
-
-#include "synod/base/detail/restore_macros.inc"

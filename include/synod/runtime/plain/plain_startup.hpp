@@ -2,13 +2,10 @@
 // The checks and first writes of a plain node, before it takes part. All throw `service_error`.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <string>
 #include <utility>
 
-#include "synod/base/abi.hpp"
-#include "synod/base/mutant.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/runtime/node/cluster_history.hpp"
 #include "synod/runtime/node/memory_plan.hpp"
 #include "synod/runtime/node/node_notes.hpp"
@@ -33,7 +30,7 @@ inline bool is_still_joining(node_settings const& settings, any_log const& log) 
 inline void check_listed_nodes(node_settings const& settings, any_log const& log) {
   std::string const held = members_in(log);
   if (tells_nodes(log) || held == adapters::list_of(settings.nodes)) return;
-  if (SYNOD_MUTANT(newcomers_start_once, is_still_joining(settings, log), false)) return;
+  if (is_still_joining(settings, log)) return;
   refuse("peers", "they name nodes " + adapters::list_of(settings.nodes) +
                       "; this node's log has nodes " + held +
                       (is_unused(log) ? ". It has no entries yet: remove its directory"
@@ -90,5 +87,3 @@ inline std::string check_memory(node_settings const& settings, any_log const& lo
 }
 
 }  // namespace synod::inline SYNOD_ABI::runtime
-
-#include "synod/base/detail/restore_macros.inc"

@@ -2,8 +2,6 @@
 // What a plain node reports of itself, and the requests of its administrators.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <cstddef>
 #include <cstdint>
 #include <optional>
@@ -13,14 +11,14 @@
 #include <variant>
 #include <vector>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/runtime/node/admin_calls.hpp"
 #include "synod/runtime/node/degradation.hpp"
 #include "synod/runtime/node/node.hpp"
 #include "synod/runtime/plain/backup_taker.hpp"
 #include "synod/runtime/plain/plain_requests.hpp"
+#include "synod/service/detail/metrics.hpp"
 #include "synod/service/detail/status_report.hpp"
-#include "synod/service/metrics.hpp"
 
 namespace synod::inline SYNOD_ABI::runtime {
 
@@ -96,7 +94,8 @@ class plain_status {
             adapters::text_of_peers(peers_.nodes()),
             {reinterpret_cast<char const*>(logged.data()), logged.size()},
             std::move(shortage),
-            std::move(protocols)};
+            std::move(protocols),
+            requests_.upgrade()};
   }
   /// The members, and what the machine reports.
   detail::status_report tables() const {
@@ -132,6 +131,12 @@ class plain_status {
       now.leader == now.id ? group_.hand_over({move->to})
                            : (void)peers_.send({now.leader}, what, {});
     }
+    if (std::holds_alternative<finalize_upgrade>(*request) &&
+        now.upgrade.phase == upgrade_phase::held) {
+      forwarded_request what;
+      what.type = forwarded_type::finalize_upgrade;
+      now.leader == now.id ? peers_.on_finalize() : (void)peers_.send({now.leader}, what, {});
+    }
     return with_admin_prefix(now);
   }
 
@@ -144,5 +149,3 @@ class plain_status {
 };
 
 }  // namespace synod::inline SYNOD_ABI::runtime
-
-#include "synod/base/detail/restore_macros.inc"

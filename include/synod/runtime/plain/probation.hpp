@@ -4,8 +4,7 @@
 
 #include <string_view>
 
-#include "synod/base/abi.hpp"
-#include "synod/base/mutant.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/runtime/node/admission.hpp"
 #include "synod/runtime/node/node_notes.hpp"
 #include "synod/service/detail/recovery_notes.hpp"
@@ -17,19 +16,15 @@ class probation {
   /// The log outlives this object.
   probation(any_log& log, instant now) : log_(log), ends_(now + bootstrap_probation) {
     if (is_unused(log)) log.put_note(note, "1");
-    holds_ = SYNOD_MUTANT(restart_ends_the_probation, synod::detail::has_note(log, note),
-                          is_unused(log));
+    holds_ = synod::detail::has_note(log, note);
   }
 
   /// A recovered cluster replaces the earlier one on purpose.
   bool holds() const {
-    return SYNOD_MUTANT(new_cluster_ignores_survivors, holds_, false) &&
-           !synod::detail::is_recovered(log_.note(founders_note).value_or(""));
+    return holds_ && !synod::detail::is_recovered(log_.note(founders_note).value_or(""));
   }
   void update(instant now) {
-    if (!holds_ || now < ends_ ||
-        SYNOD_MUTANT(sole_founder_outlasts_survivors, is_sole_member(log_), false))
-      return;
+    if (!holds_ || now < ends_ || is_sole_member(log_)) return;
     holds_ = false;
     log_.put_note(note, "");
   }

@@ -2,19 +2,16 @@
 // When a later `protocol_version` comes into force.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <vector>
 
-#include "synod/base/abi.hpp"
-#include "synod/base/ids.hpp"
-#include "synod/base/mutant.hpp"
-#include "synod/base/protocol_version.hpp"
-#include "synod/base/time.hpp"
-#include "synod/machine/session_nodes.hpp"
+#include "synod/base/detail/abi.hpp"
+#include "synod/base/detail/ids.hpp"
+#include "synod/base/detail/protocol_version.hpp"
+#include "synod/base/detail/time.hpp"
+#include "synod/machine/detail/session_nodes.hpp"
 #include "synod/quorum/membership.hpp"
 
 namespace synod::inline SYNOD_ABI::runtime {
@@ -29,7 +26,7 @@ std::vector<node_id> readers_of_log(node_id self, auto const& core, auto const& 
   for (auto const& each : listed) add(each.node);
   if constexpr (requires { core.members().who; }) {
     for (group_member const& one : core.members().who.members) {
-      if (SYNOD_MUTANT(upgrade_forgets_learners, true, !one.learner)) add(one.node);
+      add(one.node);
     }
   }
   return all;
@@ -54,14 +51,13 @@ class protocol_agreement {
     std::vector<std::uint32_t> known;
     for (node_id const node : runtime::readers_of_log(self_, core, listed)) {
       std::uint32_t const version = node == self_ ? own : protocol_of(node);
-      if (SYNOD_MUTANT(upgrade_forgets_the_absent, true, version != 0))
-        known.push_back(version != 0 ? version : oldest_protocol_version);
+      known.push_back(version != 0 ? version : oldest_protocol_version);
     }
     std::sort(known.begin(), known.end());
-    std::uint32_t const by_all = SYNOD_MUTANT(OM13, known.front(), known[(known.size() - 1) / 2]);
+    std::uint32_t const by_all = known.front();
     if (by_all <= state.protocol()) return {};
     proposed_ = by_all;
-    next_ = SYNOD_MUTANT(protocol_proposed_once, now + retry_, instant{~std::uint64_t{0}});
+    next_ = now + retry_;
     return machine::framed_command(machine::session_protocol{by_all});
   }
 
@@ -73,5 +69,3 @@ class protocol_agreement {
 };
 
 }  // namespace synod::inline SYNOD_ABI::runtime
-
-#include "synod/base/detail/restore_macros.inc"

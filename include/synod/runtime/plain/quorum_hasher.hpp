@@ -2,16 +2,14 @@
 // Hashes the quorum rule of a core, so that nodes can compare their rules.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <concepts>
 #include <cstddef>
 #include <cstdint>
 #include <span>
 #include <type_traits>
 
-#include "synod/base/abi.hpp"
-#include "synod/base/random.hpp"
+#include "synod/base/detail/abi.hpp"
+#include "synod/base/detail/random.hpp"
 #include "synod/raft/core.hpp"
 #include "synod/raft/quorums.hpp"
 #include "synod/runtime/plain/rule_guard.hpp"
@@ -80,5 +78,3 @@ quorum_hasher hasher_of(std::type_identity<raft::core<Config>>) {
 }
 
 }  // namespace synod::inline SYNOD_ABI::runtime
-
-#include "synod/base/detail/restore_macros.inc"

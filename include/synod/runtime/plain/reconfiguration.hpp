@@ -3,8 +3,6 @@
 // leadership to the node of the highest priority.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
@@ -14,12 +12,11 @@
 #include <string_view>
 #include <utility>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/base/detail/backoff.hpp"
-#include "synod/base/mutant.hpp"
-#include "synod/base/protocol_version.hpp"
-#include "synod/machine/session_nodes.hpp"
-#include "synod/replica/forwarded_request.hpp"
+#include "synod/base/detail/protocol_version.hpp"
+#include "synod/machine/detail/session_nodes.hpp"
+#include "synod/replica/detail/forwarded_request.hpp"
 #include "synod/runtime/node/node_list.hpp"
 #include "synod/runtime/node/node_notes.hpp"
 #include "synod/runtime/node/node_reports.hpp"
@@ -28,7 +25,7 @@
 #include "synod/runtime/plain/required_versions.hpp"
 #include "synod/service/detail/recovery_notes.hpp"
 #include "synod/text.hpp"
-#include "synod/wire/peer_hello.hpp"
+#include "synod/wire/detail/peer_hello.hpp"
 
 namespace synod::inline SYNOD_ABI::runtime {
 
@@ -45,14 +42,13 @@ class reconfiguration {
         log_(log),
         reports_(reports),
         last_members_(members().who),
-        asks_to_join_(SYNOD_MUTANT(the_removed_ask_to_join, last_members_.members.empty(), true)) {}
+        asks_to_join_(last_members_.members.empty()) {}
 
   /// Who the group is to have, and where: as the log says, or else as this node was told.
   node_list const& nodes() const noexcept { return wanted_.empty() ? options_.nodes : wanted_; }
   /// The list that this node has applied last; empty until the log has one. A node that only the
   /// options name must get no record in the member table, where it would count as removed.
   node_list const& logged_nodes() {
-    if (SYNOD_MUTANT(vacancies_follow_the_options, false, true)) return nodes();
     read_wanted();
     return wanted_;
   }
@@ -69,8 +65,7 @@ class reconfiguration {
       prefer_leader(now);
     } else {
       preferred_ = {};
-      if (SYNOD_MUTANT(elections_reset_the_backoff, leader() == transferred_to_, true))
-        transfers_ = 0;
+      if (leader() == transferred_to_) transfers_ = 0;
       if (now >= asks_next_) ask_others(now);
     }
     if (members_at_ != members().at) members_changed();
@@ -205,9 +200,8 @@ class reconfiguration {
       if (!admitted) return;
     }
     node_list const& goal = admitted ? *admitted : wanted_;
-    auto const next = SYNOD_MUTANT(waits_for_absent_newcomers, absent_.empty(), true)
-                          ? change_toward(goal, who)
-                          : change_toward(postpone(absent_, goal, who), who);
+    auto const next = absent_.empty() ? change_toward(goal, who)
+                                      : change_toward(postpone(absent_, goal, who), who);
     std::optional<refusal> why;
     if (next)
       why = has_room_for(*next) ? replica_.change_members(next->changes, now, next->leave)
@@ -239,8 +233,7 @@ class reconfiguration {
   }
   /// A configuration that was overwritten has neither added nor removed a node.
   void undo_truncated_change() {
-    if (SYNOD_MUTANT(truncation_removes_nodes, members_at_.index <= log_.base().index, true))
-      return;
+    if (members_at_.index <= log_.base().index) return;
     auto const run = log_.run_at(members_at_.index);
     if (run && run->first.ballot == members_at_.ballot) return;
     auto const before = log_.wide().configuration_before(members_at_.index);
@@ -288,7 +281,7 @@ class reconfiguration {
     forwarded_request what;
     what.type = forwarded_type::join;
     what.number = options_.replaces;
-    what.entries = SYNOD_MUTANT(old_programs_join, versions_first, false) ? 1 : 0;
+    what.entries = versions_first ? 1 : 0;
     std::string const entry = asks_to_join_ ? adapters::text_of_peers({own()}) : "";
     transport_.send(whom, what, std::as_bytes(std::span{entry}));
   }
@@ -315,10 +308,7 @@ class reconfiguration {
     if (comes.node != from || members().who.find(options_.self) == nullptr) return;
     read_wanted();
     // The options of a node that is still joining may list others that the log does not.
-    if (SYNOD_MUTANT(joiners_answer_from_options,
-                     wanted_.empty() && adapters::list_of(options_.nodes) != members_in(log_),
-                     false))
-      return;
+    if (wanted_.empty() && adapters::list_of(options_.nodes) != members_in(log_)) return;
     // The nodes of a recovered cluster replay the lists of the lost one, in which the joining node
     // may be. Only a leader knows that it is past them.
     if (leader() && synod::detail::is_recovered(log_.note(founders_note).value_or("")) &&
@@ -337,8 +327,7 @@ class reconfiguration {
   }
   bool authenticates() const {
     bool const has_tls = transport_.options().encryption != nullptr;
-    return SYNOD_MUTANT(anyone_joins, has_tls || synod::detail::access_changes(log_) % 2 != 0,
-                        false);
+    return has_tls || synod::detail::access_changes(log_) % 2 != 0;
   }
   /// Why it cannot; an empty text: it is in the list; nothing: it is to be.
   std::optional<std::string> reply_to_join(adapters::peer_location const& comes,
@@ -384,7 +373,7 @@ class reconfiguration {
   /// not lead. A transfer that fails holds up clients: each attempt doubles the time before the
   /// next. The count outlasts this leadership, which a node that reaches no quorum ends too.
   void prefer_leader(instant now) {
-    if (SYNOD_MUTANT(transfers_before_serving, !has_begun_term(), false)) return;
+    if (!has_begun_term()) return;
     node_id const best = preferred_leader(nodes(), options_.self, [&](node_id node) {
       return transport_.is_connected(node) && replica_.core().keeps_up(node, now) &&
              members().who.find(node)->incoming;
@@ -428,5 +417,3 @@ class reconfiguration {
 };
 
 }  // namespace synod::inline SYNOD_ABI::runtime
-
-#include "synod/base/detail/restore_macros.inc"

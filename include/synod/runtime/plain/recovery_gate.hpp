@@ -6,8 +6,6 @@
 // it has tried its former members.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <cstddef>
 #include <functional>
 #include <optional>
@@ -17,8 +15,7 @@
 #include <utility>
 #include <vector>
 
-#include "synod/base/abi.hpp"
-#include "synod/base/mutant.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/runtime/node/admission.hpp"
 #include "synod/runtime/node/node_notes.hpp"
 #include "synod/runtime/node/node_probe.hpp"
@@ -64,8 +61,8 @@ class recovery_gate {
     bool const is_founder =
         options.nodes.size() == 1 && !options.joins && is_unused(log) && !is_impatient_;
     adapters::peer_address const& own = find_node(options.nodes, options.self)->at;
-    is_listening_ = SYNOD_MUTANT(cluster_of_one_serves_at_once, own.port != 0, false) &&
-                    (is_recovered_ ? state == synod::detail::never_served : is_founder);
+    is_listening_ =
+        own.port != 0 && (is_recovered_ ? state == synod::detail::never_served : is_founder);
     if (is_listening_) listening_ends_.set(host.now() + listening_period(links));
     if (is_recovered_) find_targets(options, own, in_snapshot);
     is_open_ = is_clear();
@@ -118,8 +115,7 @@ class recovery_gate {
     if (synod::detail::lists_address(saved, to_text(own)))
       synod::detail::merge_node_lists(former, saved);
     for (adapters::peer_location const& each : options.nodes) {
-      if (each.node == options.self || SYNOD_MUTANT(recovered_node_ignores_peers, false, true))
-        continue;
+      if (each.node == options.self) continue;
       awaited_.push_back(each);
       // `peers` lists the ID again, so an empty disk may have it.
       if (synod::detail::has_note(log_, incarnation_note(each.node)))
@@ -127,8 +123,7 @@ class recovery_gate {
     }
     has_peers_ = !awaited_.empty();
     for (adapters::peer_location const& each : probe_targets(former)) {
-      if (each.at != own && SYNOD_MUTANT(recovered_node_ignores_former_members, true, false))
-        unchecked_.push_back(each);
+      if (each.at != own) unchecked_.push_back(each);
     }
     for (adapters::peer_location const& each : awaited_) erase(unchecked_, each.at);
     if (!has_peers_) return;
@@ -159,8 +154,7 @@ class recovery_gate {
       return false;
     }
     bool const has_responded = other.found == state::running || other.found == state::joining;
-    if (other.found == state::unknown && !is_impatient_ &&
-        SYNOD_MUTANT(silent_members_count_as_absent, true, false)) {
+    if (other.found == state::unknown && !is_impatient_) {
       std::string const before = std::exchange(silent_, danger_of(other));
       if (before.empty()) reports_(report_level::warning, "recovered, but " + silent_);
       erase(unchecked_, other.target.at);
@@ -190,5 +184,3 @@ class recovery_gate {
 };
 
 }  // namespace synod::inline SYNOD_ABI::runtime
-
-#include "synod/base/detail/restore_macros.inc"

@@ -2,15 +2,13 @@
 // What the program of a newcomer must know of a typed machine before it joins.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <cstddef>
 #include <span>
 #include <vector>
 
-#include "synod/base/abi.hpp"
-#include "synod/base/error.hpp"
-#include "synod/machine/agreed_version.hpp"
+#include "synod/base/detail/abi.hpp"
+#include "synod/base/detail/error.hpp"
+#include "synod/machine/detail/agreed_version.hpp"
 #include "synod/machine/detail/append.hpp"
 #include "synod/machine/detail/schema_mismatch.hpp"
 #include "synod/reflect/decode.hpp"
@@ -50,5 +48,3 @@ error check_required_versions(auto const& typed, std::span<std::byte const> requ
 }
 
 }  // namespace synod::inline SYNOD_ABI::runtime
-
-#include "synod/base/detail/restore_macros.inc"

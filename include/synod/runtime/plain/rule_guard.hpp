@@ -6,8 +6,6 @@
 // until every voter has connected with the new rule, or a peer that has seen them all does.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
@@ -17,8 +15,7 @@
 #include <string_view>
 #include <vector>
 
-#include "synod/base/abi.hpp"
-#include "synod/base/mutant.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/runtime/node/node_notes.hpp"
 
 namespace synod::inline SYNOD_ABI::runtime {
@@ -71,7 +68,7 @@ class rule_guard {
     std::optional<std::string> const noted = log.note(quorum_note);
     std::optional<quorum_summary> const before = parse_summary(noted.value_or(""));
     bool const has_changed = noted && !is_unused(log) && !(before && matches(*before));
-    if (SYNOD_MUTANT(changed_rule_waits_for_nobody, has_changed, false)) {
+    if (has_changed) {
       unconfirmed_ = voters(true);
       std::erase(unconfirmed_, self);
     }
@@ -142,5 +139,3 @@ class rule_guard {
 };
 
 }  // namespace synod::inline SYNOD_ABI::runtime
-
-#include "synod/base/detail/restore_macros.inc"

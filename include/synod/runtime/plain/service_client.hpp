@@ -3,8 +3,6 @@
 // client_table.hpp has the protocol.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <cstddef>
 #include <cstdint>
 #include <functional>
@@ -16,8 +14,8 @@
 #include <utility>
 #include <vector>
 
-#include "synod/base/abi.hpp"
-#include "synod/base/mutant.hpp"
+#include "synod/base/detail/abi.hpp"
+#include "synod/runtime/calls/call_adapter.hpp"
 #include "synod/runtime/calls/outstanding_calls.hpp"
 #include "synod/runtime/calls/read_barrier.hpp"
 #include "synod/runtime/node/remote_client.hpp"
@@ -67,7 +65,6 @@ class service_client final : public remote_client {
     links_.stop();
     timeout_.cancel();
   }
-  node_id current_server() const noexcept { return current_; }
 
   /// Sends the calls that are due.
   void serve(instant now) noexcept {
@@ -75,6 +72,7 @@ class service_client final : public remote_client {
     if (was_idle) largest_request_ = 0;
     if (was_idle || calls_.responses() != responses_) answered_at_ = now;
     responses_ = calls_.responses();
+    if (auto const why = denial()) calls_.give_up(*why);
     calls_.send(*this, now);
     check_health(now);
     if (link() != nullptr && calls_.waits()) timeout_.set(gives_up_at());
@@ -123,12 +121,18 @@ class service_client final : public remote_client {
   }
   void ask(forwarded_type type, ticket id, payload content, flow_id flow = {},
            std::optional<node_id> min_index = {}) noexcept {
+    std::vector<std::byte> described;
+    if (peer_schemas const* const describe = schemas_of(current_)) [[unlikely]] {
+      bool const is_proposal = type == forwarded_type::propose;
+      described = is_proposal ? adapted_entries(content, *describe) : (*describe)(content.bytes);
+      if (!described.empty()) content.bytes = described;
+      auto const respond = [&](answer const& what) { calls_.on_answer(id, what); };
+      if (is_proposal) content = fitting_prefix(content, call_limits{}.max_call_bytes, respond);
+    }
     if (send(type, id, content, flow, min_index)) return;
     calls_.on_answer(id, refused(link() != nullptr ? refusal::overloaded : refusal::not_leader));
   }
   void query_after_barrier(ticket id, std::span<std::byte const> question) noexcept {
-    if (SYNOD_MUTANT(admin_trusts_stale_nodes, false, true))
-      return ask(forwarded_type::query, id, {question, 0});
     if (link() != nullptr) after_barrier_[id.value].assign(question.begin(), question.end());
     ask(forwarded_type::read_index, id, {});
   }
@@ -203,11 +207,17 @@ class service_client final : public remote_client {
   }
   rejection explain(adapters::peer_refusal const& why) const override {
     if (on_sharded_ && why.why == adapters::hello_refusal::another_agreement) return {{}, {}, true};
-    if (!is_client_limit(why)) return {"it refuses: " + to_text(why)};
+    std::string const text = "it refuses: " + to_text(why);
+    if (why.why == adapters::hello_refusal::another_cluster)
+      return rejection::for_good(text, call_status::permission_denied);
+    if (why.why == adapters::hello_refusal::another_machine)
+      return rejection::for_good(text, call_status::not_understood);
+    if (!is_client_limit(why)) return {text};
     return {"it refuses: " + adapters::printable(why.found), call_status::too_many_clients};
   }
   void on_lost(node_id server, std::optional<call_status> status) override {
-    if (link() == nullptr) calls_.set_connection_rejected(status.has_value());
+    if (link() == nullptr) calls_.set_connection_rejected(status == call_status::too_many_clients);
+    if (denial()) on_activity_();
     if (server != current_) return;
     is_in_trouble_ = true;
     has_met_alarm_ = false;
@@ -236,5 +246,3 @@ class service_client final : public remote_client {
 };
 
 }  // namespace synod::inline SYNOD_ABI::runtime
-
-#include "synod/base/detail/restore_macros.inc"

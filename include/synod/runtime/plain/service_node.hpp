@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: BSL-1.0
 // A node of a service as the code in its loop sees it, whatever its machine and its protocol.
+// Its names are public; its path is not.
 #pragma once
-
-#include "synod/base/detail/suspend_macros.inc"
 
 #include <cstdint>
 #include <functional>
@@ -13,14 +12,14 @@
 #include <string>
 #include <utility>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/machine/sessions.hpp"
 #include "synod/runtime/calls/any_machine.hpp"
 #include "synod/runtime/node/call_host.hpp"
 #include "synod/runtime/node/node_list.hpp"
 #include "synod/runtime/plain/backup_taker.hpp"
-#include "synod/service/any_log.hpp"
-#include "synod/service/metrics.hpp"
+#include "synod/service/detail/any_log.hpp"
+#include "synod/service/detail/metrics.hpp"
 
 namespace synod::inline SYNOD_ABI {
 
@@ -40,6 +39,8 @@ class service_node : public call_host {
     return metrics_;
   }
   virtual service_metrics current_metrics() const = 0;
+  /// The node's part of `/metrics`.
+  virtual std::string prometheus_text() const = 0;
 
   /// What this node has applied, which may be less than the others have.
   virtual machine::sessions<runtime::any_machine> const& state() const noexcept = 0;
@@ -116,5 +117,3 @@ class service_node : public call_host {
 
 }  // namespace adapters
 }  // namespace synod::inline SYNOD_ABI
-
-#include "synod/base/detail/restore_macros.inc"

@@ -1,16 +1,15 @@
 // SPDX-License-Identifier: BSL-1.0
 // Advanced settings of a service.
+// Its names are public; its path is not.
 #pragma once
-
-#include "synod/base/detail/suspend_macros.inc"
 
 #include <cstddef>
 #include <cstdint>
 #include <functional>
 #include <string>
 
-#include "synod/base/abi.hpp"
-#include "synod/base/any_duration.hpp"
+#include "synod/base/detail/abi.hpp"
+#include "synod/base/detail/any_duration.hpp"
 #include "synod/machine/sessions.hpp"
 #include "synod/runtime/calls/call_limits.hpp"
 #include "synod/runtime/calls/outstanding_calls.hpp"
@@ -49,5 +48,3 @@ struct service_tuning {
 };
 
 }  // namespace synod::inline SYNOD_ABI
-
-#include "synod/base/detail/restore_macros.inc"

@@ -2,14 +2,12 @@
 // Sends `space_report`s in the peer protocol of a plain service.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <cstdint>
 #include <map>
 #include <span>
 
-#include "synod/base/abi.hpp"
-#include "synod/replica/forwarded_request.hpp"
+#include "synod/base/detail/abi.hpp"
+#include "synod/replica/detail/forwarded_request.hpp"
 #include "synod/runtime/calls/call_limits.hpp"
 #include "synod/runtime/node/space_rules.hpp"
 
@@ -55,5 +53,3 @@ class space_exchange {
 };
 
 }  // namespace synod::inline SYNOD_ABI::runtime
-
-#include "synod/base/detail/restore_macros.inc"

@@ -3,16 +3,13 @@
 // cancelled; the next start executes it.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <algorithm>
 #include <cstdint>
 #include <optional>
 #include <string>
 #include <string_view>
 
-#include "synod/base/abi.hpp"
-#include "synod/base/mutant.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/raft/hard_state.hpp"
 #include "synod/runtime/node/node_notes.hpp"
 #include "synod/service/detail/service_error.hpp"
@@ -49,7 +46,6 @@ inline std::optional<std::string> execute_stored_plan(any_log& log,
   auto const plan = parse_stored_plan(log.note(synod::detail::pending_plan_note).value_or(""));
   if (!plan) return "the stored recovery plan is unreadable; apply it again";
   if (plan->keeper != self.node) {
-    if (SYNOD_MUTANT(other_survivors_start_again, false, true)) return std::nullopt;
     return "a recovery plan continues the cluster on node " + std::to_string(plan->keeper.value) +
            ", and this log would keep the old one alive. Start that node, and let this host join "
            "it with an empty directory, a new ID and `joins`. If that node has not started since, "
@@ -72,5 +68,3 @@ inline std::optional<std::string> execute_stored_plan(any_log& log,
 }
 
 }  // namespace synod::inline SYNOD_ABI::runtime
-
-#include "synod/base/detail/restore_macros.inc"

@@ -2,8 +2,6 @@
 // Collects the report of a stopped node of a plain service, and applies or cancels a plan there.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <algorithm>
 #include <functional>
 #include <optional>
@@ -11,8 +9,7 @@
 #include <string_view>
 #include <utility>
 
-#include "synod/base/abi.hpp"
-#include "synod/base/mutant.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/runtime/node/divergence_guard.hpp"
 #include "synod/runtime/plain/stored_plan.hpp"
 #include "synod/runtime/plain/survivor_plan.hpp"
@@ -119,5 +116,3 @@ class survivor_log {
 };
 
 }  // namespace synod::inline SYNOD_ABI::runtime
-
-#include "synod/base/detail/restore_macros.inc"

@@ -3,8 +3,6 @@
 // complete log continues as a new cluster, which the other hosts then join.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <algorithm>
 #include <cstdint>
 #include <map>
@@ -14,8 +12,7 @@
 #include <tuple>
 #include <vector>
 
-#include "synod/base/abi.hpp"
-#include "synod/base/mutant.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/runtime/node/admission.hpp"
 #include "synod/runtime/node/node_probe.hpp"
 #include "synod/runtime/node/recovery_file.hpp"
@@ -148,9 +145,9 @@ class survivor_planner {
       bool const has_all_commits = std::ranges::all_of(reports_, [&](auto const& each) {
         return !each.second->has_data() || one.has_commits_of(*each.second);
       });
-      term_end const last = SYNOD_MUTANT(plan_takes_any_log, one.last(), term_end{});
-      return std::tuple{SYNOD_MUTANT(plan_takes_any_log, has_all_commits, true), last.term,
-                        last.index, !one.has_diverged, one.members.contains(one.node)};
+      term_end const last = one.last();
+      return std::tuple{has_all_commits, last.term, last.index, !one.has_diverged,
+                        one.members.contains(one.node)};
     };
     bool has_sound_state = false;
     for (auto const& [id, each] : reports_) {
@@ -193,5 +190,3 @@ class survivor_planner {
 };
 
 }  // namespace synod::inline SYNOD_ABI::runtime
-
-#include "synod/base/detail/restore_macros.inc"

@@ -2,16 +2,13 @@
 // The lane of a link in which each message travels.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <concepts>
 #include <cstddef>
 #include <span>
 
-#include "synod/base/abi.hpp"
-#include "synod/base/mutant.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/raft/message.hpp"
-#include "synod/replica/forwarded_request.hpp"
+#include "synod/replica/detail/forwarded_request.hpp"
 #include "synod/runtime/wire/link_lanes.hpp"
 
 namespace synod::inline SYNOD_ABI::runtime {
@@ -24,7 +21,7 @@ lane lane_of([[maybe_unused]] Message const& message) noexcept {
     if (message.type == raft::message_type::snapshot) return lane::snapshots;
     bool const is_vote = message.type == raft::message_type::vote_reply;  // in Paxos, with entries
     if (message.type != raft::message_type::append && !(is_vote && message.count != 0))
-      return SYNOD_MUTANT(heartbeats_wait_for_entries, lane::control, lane::entries);
+      return lane::control;
   }
   return lane::entries;
 }
@@ -35,7 +32,7 @@ inline lane lane_of(forwarded_request const& what) noexcept {
       what.type == forwarded_type::answer
           ? what.entries == synod::detail::urgent_answer
           : what.type == forwarded_type::propose && flow_id{what.offset} == flow_id::urgent();
-  if (is_urgent) return SYNOD_MUTANT(renewals_wait_for_the_link, lane::control, lane::requests);
+  if (is_urgent) return lane::control;
   bool const is_for_host = is_between_hosts(what.type) && what.type != forwarded_type::cancel_query;
   return is_for_host ? lane::control : lane::requests;
 }
@@ -54,5 +51,3 @@ bool send_request(auto& link, unsigned share, forwarded_request const& what,
 }
 
 }  // namespace synod::inline SYNOD_ABI::runtime
-
-#include "synod/base/detail/restore_macros.inc"

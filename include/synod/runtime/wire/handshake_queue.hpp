@@ -2,16 +2,13 @@
 // Decides which client gets the next step of its TLS handshake.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <cstddef>
 #include <functional>
 #include <utility>
 #include <vector>
 
-#include "synod/base/abi.hpp"
-#include "synod/base/mutant.hpp"
-#include "synod/base/time.hpp"
+#include "synod/base/detail/abi.hpp"
+#include "synod/base/detail/time.hpp"
 
 namespace synod::inline SYNOD_ABI::runtime {
 
@@ -38,8 +35,7 @@ class handshake_queue {
       // Every fourth step is a new one, so that handshakes which never end block nobody.
       bool const is_fresh = begun_.empty() || (++steps_ % 4 == 0 && !fresh_.empty());
       std::vector<step>& from = is_fresh ? fresh_ : begun_;
-      auto const at =
-          SYNOD_MUTANT(handshakes_go_in_order, is_fresh, false) ? from.end() - 1 : from.begin();
+      auto const at = is_fresh ? from.end() - 1 : from.begin();
       step const next = std::move(*at);
       from.erase(at);
       next.run(!next.is_abandoned());
@@ -68,5 +64,3 @@ class handshake_queue {
 };
 
 }  // namespace synod::inline SYNOD_ABI::runtime
-
-#include "synod/base/detail/restore_macros.inc"

@@ -12,8 +12,6 @@
 // | 2, 3, 4    | fragment | the next bytes of the frames of that `lane`, by its order |
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <algorithm>
 #include <array>
 #include <cstddef>
@@ -22,15 +20,14 @@
 #include <span>
 #include <utility>
 
-#include "synod/base/abi.hpp"
-#include "synod/base/array_queue.hpp"
+#include "synod/base/detail/abi.hpp"
+#include "synod/base/detail/array_queue.hpp"
 #include "synod/base/detail/byte_window.hpp"
-#include "synod/base/mutant.hpp"
+#include "synod/base/detail/time.hpp"
 #include "synod/base/result.hpp"
-#include "synod/base/time.hpp"
 #include "synod/runtime/wire/peer_frames.hpp"
-#include "synod/wire/byte_buffer.hpp"
-#include "synod/wire/peer_options.hpp"
+#include "synod/wire/detail/byte_buffer.hpp"
+#include "synod/wire/detail/peer_options.hpp"
 
 namespace synod::inline SYNOD_ABI::runtime {
 
@@ -160,9 +157,7 @@ class link_lanes {
   data_lane& of(lane which) noexcept { return lanes_[static_cast<std::size_t>(which)]; }
   data_lane const& of(lane which) const noexcept { return lanes_[static_cast<std::size_t>(which)]; }
   std::uint64_t window(instant now) const noexcept {
-    return SYNOD_MUTANT(links_have_no_window,
-                        std::min<std::uint64_t>(window_.bytes(now), options_.max_queue_bytes),
-                        UINT64_MAX);
+    return std::min<std::uint64_t>(window_.bytes(now), options_.max_queue_bytes);
   }
   bool may_send(lane which, instant now) noexcept {
     if (queued_bytes(which) == 0) return false;
@@ -186,7 +181,7 @@ class link_lanes {
   void on_snapshot_bytes(std::size_t bytes, instant now) noexcept {
     snapshot_end_ = sent_;
     std::uint64_t const rate = options_.snapshot_bytes_per_second;
-    if (SYNOD_MUTANT(snapshot_rate_is_ignored, rate == 0, true)) return;
+    if (rate == 0) return;
     // A late timer does not lower the rate.
     if (now - snapshot_due_ > milliseconds(50)) snapshot_due_ = now;
     snapshot_due_ = snapshot_due_ + duration{seconds(bytes).ns / rate};
@@ -245,5 +240,3 @@ class link_lanes {
 };
 
 }  // namespace synod::inline SYNOD_ABI::runtime
-
-#include "synod/base/detail/restore_macros.inc"

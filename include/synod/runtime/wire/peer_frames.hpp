@@ -11,9 +11,9 @@
 // | 5    | message | entries: u32, Message | the framed entries, or, where entries is 0, any  |
 // | 6    | forwarded | forwarded_request   | what belongs to it                               |
 //
-// Messages and forwarded requests may get further members (reflect/open_struct.hpp). Who does not
-// know one that is used drops the frame, as if it was lost. A new kind goes only to nodes whose
-// hello names a version that knows it.
+// Messages and forwarded requests may get further members (reflect/detail/open_struct.hpp). Who
+// does not know one that is used drops the frame, as if it was lost. A new kind goes only to nodes
+// whose hello names a version that knows it.
 //
 // All of this is a pure function over bytes.
 #pragma once
@@ -25,14 +25,14 @@
 #include <optional>
 #include <span>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/base/result.hpp"
 #include "synod/consensus/payload.hpp"
+#include "synod/reflect/detail/open_struct.hpp"
 #include "synod/reflect/frame.hpp"
-#include "synod/reflect/open_struct.hpp"
-#include "synod/replica/description.hpp"
-#include "synod/wire/byte_buffer.hpp"
-#include "synod/wire/peer_hello.hpp"
+#include "synod/replica/detail/description.hpp"
+#include "synod/wire/detail/byte_buffer.hpp"
+#include "synod/wire/detail/peer_hello.hpp"
 
 namespace synod::inline SYNOD_ABI::runtime {
 

@@ -2,8 +2,6 @@
 // One connection between two nodes, over a socket or in the simulator.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <cstddef>
 #include <cstdint>
 #include <memory>
@@ -13,15 +11,14 @@
 #include <utility>
 #include <vector>
 
-#include "synod/base/abi.hpp"
-#include "synod/base/mutant.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/runtime/wire/buffer_account.hpp"
 #include "synod/runtime/wire/link_lanes.hpp"
 #include "synod/runtime/wire/peer_frames.hpp"
 #include "synod/runtime/wire/shared_checksum.hpp"
-#include "synod/wire/byte_buffer.hpp"
-#include "synod/wire/peer_hello.hpp"
-#include "synod/wire/peer_options.hpp"
+#include "synod/wire/detail/byte_buffer.hpp"
+#include "synod/wire/detail/peer_hello.hpp"
+#include "synod/wire/detail/peer_options.hpp"
 
 namespace synod::inline SYNOD_ABI::runtime {
 
@@ -114,7 +111,7 @@ class peer_link {
   bool is_backed_up_for(std::size_t response_bytes) const noexcept {
     if (account_ != nullptr && response_bytes > 256 && account_->is_above(counted_ != 0 ? 2 : 3))
       return true;
-    if (SYNOD_MUTANT(large_responses_pile_up, response_bytes <= 4096, true)) return false;
+    if (response_bytes <= 4096) return false;
     return is_congested(lane::requests) ||
            lanes_.queued_bytes(lane::requests) + out_.size() > options_.max_queue_bytes / 8;
   }
@@ -255,5 +252,3 @@ class peer_link {
 };
 
 }  // namespace synod::inline SYNOD_ABI::runtime
-
-#include "synod/base/detail/restore_macros.inc"

@@ -2,14 +2,12 @@
 // Checksums a large message once, although it goes to several followers.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <algorithm>
 #include <cstddef>
 #include <span>
 #include <vector>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/runtime/wire/peer_frames.hpp"
 
 namespace synod::inline SYNOD_ABI::runtime {
@@ -41,5 +39,3 @@ class shared_checksum {
 };
 
 }  // namespace synod::inline SYNOD_ABI::runtime
-
-#include "synod/base/detail/restore_macros.inc"

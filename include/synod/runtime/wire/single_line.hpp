@@ -2,12 +2,10 @@
 // Keeps names and addresses from forging log lines or controlling a terminal.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <string>
 #include <string_view>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/base/detail/escape_text.hpp"
 
 namespace synod::inline SYNOD_ABI::runtime {
@@ -18,5 +16,3 @@ inline std::string single_line(std::string_view text) {
 }
 
 }  // namespace synod::inline SYNOD_ABI::runtime
-
-#include "synod/base/detail/restore_macros.inc"

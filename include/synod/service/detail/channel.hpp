@@ -2,16 +2,14 @@
 // Some of a machine's calls, without the machine's type, so that handles need not be templates.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <array>
 #include <cstddef>
 #include <memory>
 #include <optional>
 #include <utility>
 
-#include "synod/base/abi.hpp"
-#include "synod/service/operation.hpp"
+#include "synod/base/detail/abi.hpp"
+#include "synod/service/detail/operation.hpp"
 #include "synod/service/replicated.hpp"
 
 namespace synod::inline SYNOD_ABI::detail {
@@ -110,5 +108,3 @@ class channel {
 };
 
 }  // namespace synod::inline SYNOD_ABI::detail
-
-#include "synod/base/detail/restore_macros.inc"

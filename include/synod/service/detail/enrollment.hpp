@@ -2,16 +2,13 @@
 // A call that enrolls by a command, waits by a query, and withdraws if it gives up.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <memory>
 #include <optional>
 #include <utility>
 
-#include "synod/base/abi.hpp"
-#include "synod/base/mutant.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/service/detail/channel.hpp"
-#include "synod/service/lease.hpp"
+#include "synod/service/detail/lease.hpp"
 
 namespace synod::inline SYNOD_ABI::detail {
 
@@ -77,9 +74,7 @@ class enrollment : public std::enable_shared_from_this<enrollment<Interface, Cal
   }
   // The withdrawal cannot overtake an enrollment whose outcome is unknown: see `replicated`.
   void withdraw(call_status why) {
-    if (SYNOD_MUTANT(waiter_never_withdraws,
-                     why == call_status::lease_expired || !owner_->is_held(), true))
-      return finish(why);
+    if (why == call_status::lease_expired || !owner_->is_held()) return finish(why);
     detail::send_until_settled(
         to_, *owner_, typename Call::withdraw_command{owner_->id(), request_},
         [self = this->shared_from_this(), why](reply<void>) { self->finish(why); });
@@ -115,5 +110,3 @@ void enroll(channel<Interface> const& to, lease const& owner, Call call,
 }
 
 }  // namespace synod::inline SYNOD_ABI::detail
-
-#include "synod/base/detail/restore_macros.inc"

@@ -3,16 +3,14 @@
 // that an explicit instantiation can replace them, as for `coordination::machine`.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <span>
 #include <type_traits>
 #include <vector>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/machine/detail/byte_machine_hooks.hpp"
 #include "synod/machine/typed_machine.hpp"
-#include "synod/service/call_type.hpp"
+#include "synod/service/detail/call_type.hpp"
 
 namespace synod::inline SYNOD_ABI::runtime {
 class any_machine;
@@ -63,5 +61,3 @@ template <class Machine>
 runtime::any_machine erase_type(std::type_identity_t<Machine>&& initial);
 
 }  // namespace synod::inline SYNOD_ABI::detail
-
-#include "synod/base/detail/restore_macros.inc"

@@ -1,10 +1,8 @@
 // SPDX-License-Identifier: BSL-1.0
-// The definitions of service/lease.hpp.
+// The definitions of service/detail/lease.hpp.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
-#include "synod/service/lease.hpp"
+#include "synod/service/detail/lease.hpp"
 
 namespace synod::inline SYNOD_ABI {
 
@@ -81,5 +79,3 @@ SYNOD_LAZY_INLINE void start_lease(std::shared_ptr<lease_backend const> const& b
 }
 
 }  // namespace synod::inline SYNOD_ABI::detail
-
-#include "synod/base/detail/restore_macros.inc"

@@ -2,8 +2,6 @@
 // Renews one lease, and decides by the local clock when it may be lost.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <algorithm>
 #include <atomic>
 #include <cstdint>
@@ -13,11 +11,10 @@
 #include <set>
 #include <utility>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/base/detail/linkage.hpp"
-#include "synod/base/mutant.hpp"
-#include "synod/machine/context.hpp"
-#include "synod/service/operation.hpp"
+#include "synod/machine/detail/context.hpp"
+#include "synod/service/detail/operation.hpp"
 
 namespace synod::inline SYNOD_ABI::detail {
 
@@ -112,5 +109,3 @@ class lease_keeper : public std::enable_shared_from_this<lease_keeper> {
 #if !defined(SYNOD_SEPARATE_COMPILATION)
 #include "synod/service/detail/lease_keeper.ipp"
 #endif
-
-#include "synod/base/detail/restore_macros.inc"

@@ -2,8 +2,6 @@
 // The definitions of service/detail/lease_keeper.hpp.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include "synod/service/detail/lease_keeper.hpp"
 
 namespace synod::inline SYNOD_ABI::detail {
@@ -13,7 +11,7 @@ SYNOD_LAZY_INLINE void lease_keeper::start(instant sent, std::optional<cancellat
   schedule(renewal_, sent + fraction(3), &lease_keeper::renew);
   expire_if_due();
   on_stopping_ = backend->clock().stopping.subscribe([weak = weak_from_this()] {
-    if (auto const self = SYNOD_MUTANT(exit_keeps_leases, weak.lock(), nullptr)) self->abandon();
+    if (auto const self = weak.lock()) self->abandon();
   });
   if (!ended) return;
   on_ended_ = ended->subscribe([weak = weak_from_this()] {
@@ -81,10 +79,8 @@ SYNOD_LAZY_INLINE void lease_keeper::on_renewal(instant sent, call_status status
   instant const now = backend->clock().now();
   if (status != call_status::done)
     return schedule(renewal_, now + fraction(20), &lease_keeper::renew);
-  valid_until_ = safe_end(SYNOD_MUTANT(lease_counts_from_response, sent, now));
+  valid_until_ = safe_end(sent);
   schedule(renewal_, sent + fraction(3), &lease_keeper::renew);
 }
 
 }  // namespace synod::inline SYNOD_ABI::detail
-
-#include "synod/base/detail/restore_macros.inc"

@@ -2,14 +2,12 @@
 // The reads of `any_log` in the types of the default group size.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <cstddef>
 #include <optional>
 #include <vector>
 
-#include "synod/base/abi.hpp"
-#include "synod/base/ids.hpp"
+#include "synod/base/detail/abi.hpp"
+#include "synod/base/detail/ids.hpp"
 #include "synod/base/result.hpp"
 #include "synod/consensus/log.hpp"
 #include "synod/store/log_store.hpp"
@@ -60,5 +58,3 @@ class narrow_reads {
 };
 
 }  // namespace synod::inline SYNOD_ABI::detail
-
-#include "synod/base/detail/restore_macros.inc"

@@ -3,12 +3,10 @@
 // compile them.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <cstdint>
 #include <string>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/service/detail/metrics_writer.hpp"
 
 namespace synod::inline SYNOD_ABI::detail {
@@ -71,5 +69,3 @@ void write_load(metrics_writer& out, auto const& all) {
 }
 
 }  // namespace synod::inline SYNOD_ABI::detail
-
-#include "synod/base/detail/restore_macros.inc"

@@ -2,8 +2,6 @@
 // What the log of a plain service notes for a restore or a forced recovery.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <charconv>
 #include <cstddef>
 #include <cstdint>
@@ -12,12 +10,11 @@
 #include <string_view>
 #include <vector>
 
-#include "synod/base/abi.hpp"
-#include "synod/base/mutant.hpp"
-#include "synod/machine/session_nodes.hpp"
+#include "synod/base/detail/abi.hpp"
+#include "synod/machine/detail/session_nodes.hpp"
 #include "synod/reflect/decode.hpp"
 #include "synod/replica/detail/logged_commands.hpp"
-#include "synod/service/any_log.hpp"
+#include "synod/service/detail/any_log.hpp"
 
 namespace synod::inline SYNOD_ABI::detail {
 
@@ -51,7 +48,7 @@ inline std::uint64_t recovery_rank(std::string_view founders) noexcept {
   std::uint64_t floor = 0;
   if (std::size_t const end = founders.find('.', mark); end != founders.npos)
     (void)std::from_chars(&founders[mark + recovered_mark.size()], &founders[end], floor);
-  return SYNOD_MUTANT(recoveries_have_no_order, floor + 1, std::uint64_t{1});
+  return floor + 1;
 }
 inline bool is_recovered(std::string_view founders) noexcept {
   return recovery_rank(founders) != 0;
@@ -128,5 +125,3 @@ inline std::string known_nodes(any_log const& log) {
 }
 
 }  // namespace synod::inline SYNOD_ABI::detail
-
-#include "synod/base/detail/restore_macros.inc"

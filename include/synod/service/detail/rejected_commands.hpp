@@ -2,8 +2,6 @@
 // How a node stores an operator's requests to reject commands, and the rejections that are final.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <algorithm>
 #include <charconv>
 #include <cstddef>
@@ -16,9 +14,9 @@
 #include <system_error>
 #include <vector>
 
-#include "synod/base/abi.hpp"
-#include "synod/base/error.hpp"
-#include "synod/base/ids.hpp"
+#include "synod/base/detail/abi.hpp"
+#include "synod/base/detail/error.hpp"
+#include "synod/base/detail/ids.hpp"
 #include "synod/machine/detail/command_scope.hpp"
 
 namespace synod::inline SYNOD_ABI::detail {
@@ -151,5 +149,3 @@ error request_rejection(std::string& note, std::string_view rejected, std::strin
 }
 
 }  // namespace synod::inline SYNOD_ABI::detail
-
-#include "synod/base/detail/restore_macros.inc"

@@ -2,8 +2,6 @@
 // The clock and timers of a client, real or virtual.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <atomic>
 #include <cstdint>
 #include <functional>
@@ -13,11 +11,11 @@
 #include <string>
 #include <utility>
 
-#include "synod/base/abi.hpp"
 #include "synod/base/compiler.hpp"
+#include "synod/base/detail/abi.hpp"
+#include "synod/base/detail/time.hpp"
 #include "synod/base/detail/timer_queue.hpp"
-#include "synod/base/time.hpp"
-#include "synod/service/cancellation.hpp"
+#include "synod/service/detail/cancellation.hpp"
 
 namespace synod::inline SYNOD_ABI::detail {
 
@@ -132,5 +130,3 @@ class scheduler {
 };
 
 }  // namespace synod::inline SYNOD_ABI::detail
-
-#include "synod/base/detail/restore_macros.inc"

@@ -1,15 +1,14 @@
 // SPDX-License-Identifier: BSL-1.0
-// The one error type of nodes and clients. service/service_options.hpp exports it.
+// The one error type of nodes and clients. service/detail/service_options.hpp exports it.
+// Its names are public; its path is not.
 #pragma once
-
-#include "synod/base/detail/suspend_macros.inc"
 
 #include <cstdint>
 #include <optional>
 #include <stdexcept>
 #include <string>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 
 namespace synod::inline SYNOD_ABI {
 
@@ -52,5 +51,3 @@ using synod::detail::maybe_error;
 }
 
 }  // namespace synod::inline SYNOD_ABI
-
-#include "synod/base/detail/restore_macros.inc"

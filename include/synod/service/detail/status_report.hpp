@@ -2,8 +2,6 @@
 // What a node and its state machine show in `/metrics` and on the status page, as plain data.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <chrono>
 #include <cstddef>
 #include <cstdint>
@@ -14,8 +12,8 @@
 #include <utility>
 #include <vector>
 
-#include "synod/base/abi.hpp"
-#include "synod/base/time.hpp"
+#include "synod/base/detail/abi.hpp"
+#include "synod/base/detail/time.hpp"
 
 namespace synod::inline SYNOD_ABI::detail {
 
@@ -93,5 +91,3 @@ class status_report {
 };
 
 }  // namespace synod::inline SYNOD_ABI::detail
-
-#include "synod/base/detail/restore_macros.inc"

@@ -2,9 +2,7 @@
 // The `scheduler` of a simulated process.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/runtime/node/alarm_queue.hpp"
 #include "synod/service/detail/scheduler.hpp"
 
@@ -42,5 +40,3 @@ class alarm_scheduler : public scheduler {
 };
 
 }  // namespace synod::inline SYNOD_ABI::detail::node_sim
-
-#include "synod/base/detail/restore_macros.inc"

@@ -2,8 +2,6 @@
 // A database under test, which is called from the same threads as on a node.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <chrono>
 #include <cstddef>
 #include <functional>
@@ -15,8 +13,8 @@
 #include <utility>
 #include <vector>
 
-#include "synod/base/abi.hpp"
-#include "synod/base/time.hpp"
+#include "synod/base/detail/abi.hpp"
+#include "synod/base/detail/time.hpp"
 #include "synod/disk_machine.hpp"
 #include "synod/sim/detail/disk_testing.hpp"
 
@@ -53,7 +51,7 @@ class checked_database {
   void announce(bool migrates) {
     if (host().database.hooks.migrate == nullptr) return;
     run([this, migrates] {
-      machine_.apply(context{}, machine_.announcement({1}, {{1}}), {});
+      machine_.apply(context{}, announcement_of({1}, {{1}}, machine_.known_versions()), {});
       if (!migrates) host().database.migration.reset();
       finish_entry(machine_);
     });
@@ -137,5 +135,3 @@ class checked_database {
 };
 
 }  // namespace synod::inline SYNOD_ABI::detail
-
-#include "synod/base/detail/restore_macros.inc"

@@ -2,17 +2,15 @@
 // Connects the production `outstanding_calls` to a simulated client.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <cstddef>
 #include <cstdint>
 #include <optional>
 #include <span>
 #include <vector>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/runtime/calls/outstanding_calls.hpp"
-#include "synod/sim/typed_model.hpp"
+#include "synod/sim/detail/typed_model.hpp"
 
 namespace synod::inline SYNOD_ABI::detail {
 
@@ -83,5 +81,3 @@ class client_connection {
 };
 
 }  // namespace synod::inline SYNOD_ABI::detail
-
-#include "synod/base/detail/restore_macros.inc"

@@ -5,11 +5,11 @@
 #include <cstdint>
 #include <variant>
 
-#include "synod/base/abi.hpp"
-#include "synod/base/random.hpp"
+#include "synod/base/detail/abi.hpp"
+#include "synod/base/detail/random.hpp"
 #include "synod/machine/calls.hpp"
+#include "synod/sim/detail/simulate.hpp"
 #include "synod/sim/raft_model.hpp"
-#include "synod/sim/simulate.hpp"
 
 namespace synod::inline SYNOD_ABI::detail {
 

@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: BSL-1.0
 // What `check_disk_machine` and `simulate` share for machines on disk.
+// Its names are public; its path is not.
 #pragma once
-
-#include "synod/base/detail/suspend_macros.inc"
 
 #include <concepts>
 #include <cstdint>
@@ -10,6 +9,7 @@
 #include <filesystem>
 #include <functional>
 #include <optional>
+#include <span>
 #include <stdexcept>
 #include <string>
 #include <string_view>
@@ -19,16 +19,16 @@
 #include <variant>
 #include <vector>
 
-#include "synod/base/abi.hpp"
-#include "synod/base/random.hpp"
-#include "synod/base/text_stream.hpp"
+#include "synod/base/detail/abi.hpp"
+#include "synod/base/detail/random.hpp"
+#include "synod/base/detail/text_stream.hpp"
 #include "synod/disk_machine.hpp"
 #include "synod/machine/calls.hpp"
-#include "synod/machine/disk_machine.hpp"
+#include "synod/machine/detail/disk_machine.hpp"
 #include "synod/machine/typed_machine.hpp"
 #include "synod/runtime/calls/any_machine.hpp"
 #include "synod/service/detail/erased_machine.hpp"
-#include "synod/sim/typed_model.hpp"
+#include "synod/sim/detail/typed_model.hpp"
 
 namespace synod::inline SYNOD_ABI {
 
@@ -102,6 +102,24 @@ sim_call encoded_call(std::variant<Calls...> const& one) {
   return std::visit([](auto const& call) { return encoded_call<Machine>(call); }, one);
 }
 
+/// A node may encode a call or a response in another form. These give one form for each value.
+template <class Machine>
+std::vector<std::byte> canonical_call(std::span<std::byte const> bytes) {
+  std::vector<std::byte> whole;
+  detail::visit_call<Machine>(bytes,
+                              [&](auto const& call) { whole = encoded_call<Machine>(call).bytes; });
+  return whole;
+}
+template <class Machine>
+std::vector<std::byte> canonical_response(sim_call const& to, std::span<std::byte const> response) {
+  std::vector<std::byte> bytes(response.begin(), response.end());
+  detail::visit_call<Machine>(to.bytes, [&]<class Call>(Call const&) {
+    auto const value = typed_machine<Machine>::template decode_answer<Call>(response);
+    if (value) (void)response_sink{.out = {}, .spill = &bytes}.write(*value);
+  });
+  return bytes;
+}
+
 /// Of what a service takes: a machine, or the result of `open_database`.
 template <class Argument>
 struct machine_in_argument {
@@ -143,6 +161,8 @@ struct machine_subject {
   std::function<runtime::any_machine(std::string const& directory)> open;
   std::function<sim_call(splitmix64&)> draw;
   std::function<std::string(sim_call const&, response const&)> text;
+  std::vector<std::byte> (*canonical_call)(std::span<std::byte const>);
+  std::vector<std::byte> (*canonical_response)(sim_call const&, std::span<std::byte const>);
 
   template <class Machine>
   static machine_subject of(auto open_one, auto commands) {
@@ -151,12 +171,11 @@ struct machine_subject {
         [commands](splitmix64& random) mutable { return encoded_call<Machine>(commands(random)); },
         [](sim_call const& call, response const& said) {
           return text_of_call<Machine>(call.bytes, said);
-        }};
+        },
+        &detail::canonical_call<Machine>, &detail::canonical_response<Machine>};
   }
 };
 
 }  // namespace detail
 
 }  // namespace synod::inline SYNOD_ABI
-
-#include "synod/base/detail/restore_macros.inc"

@@ -6,8 +6,6 @@
 // placed.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <cstddef>
 #include <cstdint>
 #include <functional>
@@ -18,11 +16,11 @@
 #include <utility>
 #include <vector>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/runtime/calls/any_machine.hpp"
 #include "synod/runtime/shard/transactions/call_observer.hpp"
 #include "synod/runtime/wire/single_line.hpp"
-#include "synod/service/service_options.hpp"
+#include "synod/service/detail/service_options.hpp"
 
 namespace synod::inline SYNOD_ABI::runtime::sharding {
 
@@ -88,5 +86,3 @@ class key_check final : public call_observer {
 };
 
 }  // namespace synod::inline SYNOD_ABI::runtime::sharding
-
-#include "synod/base/detail/restore_macros.inc"

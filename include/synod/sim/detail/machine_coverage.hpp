@@ -2,8 +2,6 @@
 // Records which calls and `expire` functions of a state machine a simulation exercised.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <algorithm>
 #include <concepts>
 #include <cstddef>
@@ -13,9 +11,9 @@
 #include <string_view>
 #include <vector>
 
-#include "synod/base/abi.hpp"
-#include "synod/machine/session_commands.hpp"
-#include "synod/sim/typed_model.hpp"
+#include "synod/base/detail/abi.hpp"
+#include "synod/machine/detail/session_commands.hpp"
+#include "synod/sim/detail/typed_model.hpp"
 
 namespace synod::inline SYNOD_ABI::detail {
 
@@ -39,7 +37,7 @@ class machine_coverage {
     for (call_use& one : calls_) one.is_generated = one.is_generated || one.matches(call.bytes);
   }
   void responded(sim_call const& call, std::span<std::byte const> response) {
-    if (response.empty() || response[0] != std::byte{1}) return;  // the machine rejected the call
+    if (response.empty() || response[0] == std::byte{0}) return;  // the machine rejected the call
     for (call_use& one : calls_) one.has_response = one.has_response || one.matches(call.bytes);
   }
   /// `after` is the `sessions` machine that has just applied `entry`.
@@ -117,5 +115,3 @@ class machine_coverage {
 };
 
 }  // namespace synod::inline SYNOD_ABI::detail
-
-#include "synod/base/detail/restore_macros.inc"

@@ -8,7 +8,7 @@
 #include <cstdint>
 #include <type_traits>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/base/detail/hook_probe.hpp"
 #include "synod/base/result.hpp"
 #include "synod/consensus/log.hpp"

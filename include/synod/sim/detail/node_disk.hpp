@@ -2,8 +2,6 @@
 // A node's log and notes on a simulated disk that can lose power, fill up and be copied.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
@@ -15,9 +13,9 @@
 #include <string_view>
 #include <vector>
 
-#include "synod/base/abi.hpp"
-#include "synod/service/any_log.hpp"
-#include "synod/store/crashable.hpp"
+#include "synod/base/detail/abi.hpp"
+#include "synod/service/detail/any_log.hpp"
+#include "synod/store/detail/crashable.hpp"
 #include "synod/store/memory_log.hpp"
 
 namespace synod::inline SYNOD_ABI::detail::node_sim {
@@ -72,7 +70,6 @@ class node_disk : public crashable<memory_log> {
   std::optional<std::uint64_t> available_bytes() const noexcept {
     return std::uint64_t{1} << (is_nearly_full ? 12 : 40);
   }
-  bool ran_out_of_space() const noexcept { return failure_.has_value(); }
   std::string last_error() const { return {}; }
 
   std::uint64_t incarnation() const noexcept { return incarnation_; }
@@ -140,5 +137,3 @@ class node_disk : public crashable<memory_log> {
 static_assert(node_store<node_disk>);
 
 }  // namespace synod::inline SYNOD_ABI::detail::node_sim
-
-#include "synod/base/detail/restore_macros.inc"

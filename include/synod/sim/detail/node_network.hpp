@@ -2,8 +2,6 @@
 // Simulated TCP between nodes: ordered streams of real frames that stall, slow down and break.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
@@ -18,7 +16,7 @@
 #include <utility>
 #include <vector>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/runtime/node/node_driver.hpp"
 #include "synod/sim/detail/node_world.hpp"
 #include "synod/sim/detail/simulated_driver.hpp"
@@ -27,9 +25,6 @@ namespace synod::inline SYNOD_ABI::detail::node_sim {
 
 using runtime::frame_kind;
 using runtime::link_stage;
-
-/// Hosts are numbered from 1. The last digit of a port is its host.
-inline constexpr std::size_t max_hosts = 8;
 
 struct member_run;
 
@@ -380,5 +375,3 @@ class network {
 };
 
 }  // namespace synod::inline SYNOD_ABI::detail::node_sim
-
-#include "synod/base/detail/restore_macros.inc"

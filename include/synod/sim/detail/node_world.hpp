@@ -2,8 +2,6 @@
 // Virtual time, randomness and the result of one run of the node simulation.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <cstddef>
 #include <cstdint>
 #include <functional>
@@ -14,9 +12,9 @@
 #include <utility>
 #include <vector>
 
-#include "synod/base/abi.hpp"
-#include "synod/base/random.hpp"
-#include "synod/base/time.hpp"
+#include "synod/base/detail/abi.hpp"
+#include "synod/base/detail/random.hpp"
+#include "synod/base/detail/time.hpp"
 
 namespace synod::inline SYNOD_ABI::detail::node_sim {
 
@@ -115,5 +113,3 @@ class world {
 };
 
 }  // namespace synod::inline SYNOD_ABI::detail::node_sim
-
-#include "synod/base/detail/restore_macros.inc"

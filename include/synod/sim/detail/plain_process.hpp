@@ -2,8 +2,6 @@
 // One run of a plain node on a simulated host, with background jobs that take a random time.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <exception>
 #include <functional>
 #include <memory>
@@ -11,7 +9,7 @@
 #include <string>
 #include <utility>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/runtime/plain/plain_node_base.hpp"
 #include "synod/sim/detail/alarm_scheduler.hpp"
 #include "synod/sim/detail/simulated_background.hpp"
@@ -106,5 +104,3 @@ class plain_process {
 };
 
 }  // namespace synod::inline SYNOD_ABI::detail::node_sim
-
-#include "synod/base/detail/restore_macros.inc"

@@ -2,8 +2,6 @@
 // O-RESP: clients receive the responses of a model that executes the committed log.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <algorithm>
 #include <cstddef>
 #include <optional>
@@ -12,10 +10,10 @@
 #include <utility>
 #include <vector>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/machine/sessions.hpp"
-#include "synod/replica/answer.hpp"
-#include "synod/sim/typed_model.hpp"
+#include "synod/replica/detail/answer.hpp"
+#include "synod/sim/detail/typed_model.hpp"
 
 namespace synod::inline SYNOD_ABI::detail {
 
@@ -93,5 +91,3 @@ class response_oracle {
 };
 
 }  // namespace synod::inline SYNOD_ABI::detail
-
-#include "synod/base/detail/restore_macros.inc"

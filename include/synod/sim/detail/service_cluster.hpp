@@ -3,8 +3,6 @@
 // clock drift. Each node draws its own `read_lease`.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
@@ -16,7 +14,7 @@
 #include <string>
 #include <utility>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/runtime/disk/disk_host.hpp"
 #include "synod/runtime/node/state_hasher.hpp"
 #include "synod/sim/detail/disk_testing.hpp"
@@ -303,5 +301,3 @@ class service_cluster {
 };
 
 }  // namespace synod::inline SYNOD_ABI::detail::node_sim
-
-#include "synod/base/detail/restore_macros.inc"

@@ -2,8 +2,6 @@
 // Compares the responses of a simulated service with those of one machine that executes its log.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
@@ -14,10 +12,10 @@
 #include <utility>
 #include <vector>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/machine/sessions.hpp"
 #include "synod/runtime/calls/any_machine.hpp"
-#include "synod/service/outstanding_call.hpp"
+#include "synod/service/detail/outstanding_call.hpp"
 #include "synod/sim/detail/disk_testing.hpp"
 #include "synod/sim/detail/node_disk.hpp"
 #include "synod/sim/detail/node_world.hpp"
@@ -71,7 +69,8 @@ class service_oracle final : public reply_handler {
   };
 
   void allow(open_call& one, std::size_t size) {
-    if (size <= buffer_.size()) one.allowed.emplace_back(buffer_.data(), buffer_.data() + size);
+    if (size <= buffer_.size())
+      one.allowed.push_back(subject_.canonical_response(one.call, std::span{buffer_}.first(size)));
   }
 
   void apply(std::span<std::byte const> entry) {
@@ -79,11 +78,11 @@ class service_oracle final : public reply_handler {
     finish_entry(model());
     if (model_.halted().code != errc::ok) return sim_.fail(model_.halted().what);
     if (auto const request = machine::detail::request_in(entry)) {
-      auto const command = request->command;
+      auto const command = subject_.canonical_call(request->command);
       auto const said = machine::read_response(std::span{buffer_}.first(size))->response;
       for (auto& [id, one] : open_) {
-        if (std::ranges::equal(one.call.bytes, command))
-          one.allowed.emplace_back(said.begin(), said.end());
+        if (one.call.bytes == command)
+          one.allowed.push_back(subject_.canonical_response(one.call, said));
       }
     }
     for (auto& [id, one] : open_) {
@@ -93,7 +92,8 @@ class service_oracle final : public reply_handler {
       sim_.fail("after entry " + std::to_string(applied_.value) + ": " + what);
   }
 
-  void judge(open_call const& one, std::vector<std::byte> const& found) {
+  void judge(open_call const& one, std::vector<std::byte> const& received) {
+    auto const found = subject_.canonical_response(one.call, received);
     sim_.count(one.call.is_question ? "queries" : "commands");
     if (std::ranges::find(one.allowed, found) != one.allowed.end()) return;
     std::string text = "a client received " + subject_.text(one.call, found);
@@ -112,5 +112,3 @@ class service_oracle final : public reply_handler {
 };
 
 }  // namespace synod::inline SYNOD_ABI::detail::node_sim
-
-#include "synod/base/detail/restore_macros.inc"

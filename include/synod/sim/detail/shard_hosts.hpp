@@ -2,8 +2,6 @@
 // The nodes, disks and clients of a simulated sharded service.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
@@ -17,9 +15,9 @@
 #include <utility>
 #include <vector>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/runtime/shard/log/memory_storage.hpp"
-#include "synod/service/sharded_options.hpp"
+#include "synod/service/detail/sharded_options.hpp"
 #include "synod/sim/detail/shard_process.hpp"
 
 namespace synod::inline SYNOD_ABI::runtime::sharding {
@@ -220,5 +218,3 @@ class shard_hosts {
 };
 
 }  // namespace synod::inline SYNOD_ABI::runtime::sharding
-
-#include "synod/base/detail/restore_macros.inc"

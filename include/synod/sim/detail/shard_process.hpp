@@ -2,16 +2,14 @@
 // One run of a sharded node or client on a simulated host.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <cstddef>
 #include <memory>
 #include <string>
 #include <utility>
 #include <vector>
 
-#include "synod/base/abi.hpp"
-#include "synod/base/contract.hpp"
+#include "synod/base/detail/abi.hpp"
+#include "synod/base/detail/contract.hpp"
 #include "synod/runtime/shard/calls/shard_client.hpp"
 #include "synod/runtime/shard/node/shard_node.hpp"
 #include "synod/service/detail/scheduler.hpp"
@@ -127,5 +125,3 @@ class shard_process final : public detail::node_sim::simulated_driver,
 };
 
 }  // namespace synod::inline SYNOD_ABI::runtime::sharding
-
-#include "synod/base/detail/restore_macros.inc"

@@ -2,8 +2,6 @@
 // The threads and child processes of `large_snapshots`, under virtual time.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
@@ -13,7 +11,7 @@
 #include <utility>
 #include <vector>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/replica/frozen_snapshot.hpp"
 #include "synod/runtime/node/large_snapshots.hpp"
 #include "synod/sim/detail/simulated_driver.hpp"
@@ -170,5 +168,3 @@ template <class Machine>
 using simulated_snapshots = runtime::background_snapshots<Machine, simulated_background>;
 
 }  // namespace synod::inline SYNOD_ABI::detail::node_sim
-
-#include "synod/base/detail/restore_macros.inc"

@@ -2,17 +2,16 @@
 // The clock, timer and randomness of a simulated host.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <algorithm>
 #include <cstdint>
 #include <functional>
 #include <optional>
 #include <span>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
+#include "synod/machine/detail/logged_date.hpp"
 #include "synod/runtime/node/alarm_queue.hpp"
-#include "synod/sim/clock.hpp"
+#include "synod/sim/detail/clock.hpp"
 #include "synod/sim/detail/node_world.hpp"
 
 namespace synod::inline SYNOD_ABI::detail::node_sim {
@@ -33,6 +32,12 @@ class simulated_driver : public runtime::node_driver {
  public:
   instant now() const noexcept override { return clock_.at(true_time()); }
 
+  std::uint64_t unix_ms() const noexcept override {
+    return simulated_unix_ms + true_time().ns / 1'000'000 +
+           static_cast<std::uint64_t>(wall_clock_error_ms);
+  }
+
+  std::int64_t wall_clock_error_ms = 0;
   /// What each entry or query takes; empty: no time. Meanwhile the host's other events wait.
   std::function<duration()> step_cost;
   instant const& busy_until() const noexcept { return busy_until_; }
@@ -103,5 +108,3 @@ class simulated_driver : public runtime::node_driver {
 };
 
 }  // namespace synod::inline SYNOD_ABI::detail::node_sim
-
-#include "synod/base/detail/restore_macros.inc"

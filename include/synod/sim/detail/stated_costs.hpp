@@ -2,18 +2,16 @@
 // Charges a simulated replica for the time that its calls say they take.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <cstddef>
 #include <cstdint>
 #include <span>
 #include <utility>
 
-#include "synod/base/abi.hpp"
 #include "synod/base/compiler.hpp"
-#include "synod/base/time.hpp"
+#include "synod/base/detail/abi.hpp"
+#include "synod/base/detail/time.hpp"
 #include "synod/machine/detail/machine_hooks.hpp"
-#include "synod/replica/turn_budget.hpp"
+#include "synod/replica/detail/turn_budget.hpp"
 
 namespace synod::inline SYNOD_ABI::detail {
 
@@ -60,5 +58,3 @@ template <class Model>
 inline constexpr bool charges_time = requires { requires Model::charges_time; };
 
 }  // namespace synod::inline SYNOD_ABI::detail
-
-#include "synod/base/detail/restore_macros.inc"

@@ -2,21 +2,19 @@
 // Advances replicated time to deadlines that a run of a few seconds would never reach.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <optional>
 
-#include "synod/base/abi.hpp"
-#include "synod/base/random.hpp"
-#include "synod/base/time.hpp"
-#include "synod/machine/session_nodes.hpp"
-#include "synod/machine/state_machine.hpp"
+#include "synod/base/detail/abi.hpp"
+#include "synod/base/detail/random.hpp"
+#include "synod/base/detail/time.hpp"
+#include "synod/machine/detail/session_nodes.hpp"
+#include "synod/machine/detail/state_machine.hpp"
 #include "synod/reflect/print.hpp"
-#include "synod/sim/caught_machine.hpp"
-#include "synod/sim/setup.hpp"
+#include "synod/sim/detail/caught_machine.hpp"
+#include "synod/sim/detail/setup.hpp"
 
 namespace synod::inline SYNOD_ABI::detail {
 
@@ -100,5 +98,3 @@ class time_jumps {
 };
 
 }  // namespace synod::inline SYNOD_ABI::detail
-
-#include "synod/base/detail/restore_macros.inc"

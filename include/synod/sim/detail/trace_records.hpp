@@ -2,8 +2,6 @@
 // The events and effects in a trace of a Raft core (sim/raft_trace.hpp).
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <array>
 #include <concepts>
 #include <cstddef>
@@ -12,12 +10,12 @@
 #include <variant>
 #include <vector>
 
-#include "synod/base/abi.hpp"
-#include "synod/base/ids.hpp"
+#include "synod/base/detail/abi.hpp"
+#include "synod/base/detail/ids.hpp"
+#include "synod/base/detail/time.hpp"
 #include "synod/base/result.hpp"
-#include "synod/base/time.hpp"
+#include "synod/consensus/detail/log_protocol.hpp"
 #include "synod/consensus/log.hpp"
-#include "synod/consensus/log_protocol.hpp"
 #include "synod/raft/core.hpp"
 
 namespace synod::inline SYNOD_ABI::raft_trace {
@@ -45,7 +43,6 @@ struct basic_message_came {
   std::uint32_t entries = 0;
   std::uint64_t bytes = 0;
 };
-using message_came = basic_message_came<max_group_size>;
 struct commit_noticed {
   log_position at;
 };
@@ -101,5 +98,3 @@ struct refused {
 };
 
 }  // namespace synod::inline SYNOD_ABI::raft_trace
-
-#include "synod/base/detail/restore_macros.inc"

@@ -2,8 +2,6 @@
 // O-WAKE: an entry that unblocks a query wakes one of the keys that the query waits on.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <algorithm>
 #include <cstddef>
 #include <span>
@@ -11,10 +9,10 @@
 #include <utility>
 #include <vector>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/machine/sessions.hpp"
 #include "synod/replica/detail/wake_scopes.hpp"
-#include "synod/sim/typed_model.hpp"
+#include "synod/sim/detail/typed_model.hpp"
 
 namespace synod::inline SYNOD_ABI::detail {
 
@@ -86,5 +84,3 @@ class wake_oracle {
 };
 
 }  // namespace synod::inline SYNOD_ABI::detail
-
-#include "synod/base/detail/restore_macros.inc"

@@ -2,8 +2,6 @@
 // Encodes and verifies backup files. docs/stored-formats.md describes the format.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
@@ -13,13 +11,13 @@
 #include <string_view>
 #include <vector>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/base/result.hpp"
 #include "synod/consensus/log.hpp"
 #include "synod/consensus/payload.hpp"
 #include "synod/reflect/frame_bytes.hpp"
-#include "synod/store/backup_info.hpp"
-#include "synod/store/snapshot_stream.hpp"
+#include "synod/store/detail/backup_info.hpp"
+#include "synod/store/detail/snapshot_stream.hpp"
 
 namespace synod::inline SYNOD_ABI::detail {
 
@@ -182,5 +180,3 @@ class backup_decoder {
 };
 
 }  // namespace synod::inline SYNOD_ABI::detail
-
-#include "synod/base/detail/restore_macros.inc"

@@ -2,15 +2,13 @@
 // The sizes of a log's entries, without their bytes.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
 
-#include "synod/base/abi.hpp"
-#include "synod/base/array_queue.hpp"
-#include "synod/base/ids.hpp"
+#include "synod/base/detail/abi.hpp"
+#include "synod/base/detail/array_queue.hpp"
+#include "synod/base/detail/ids.hpp"
 #include "synod/consensus/payload.hpp"
 
 namespace synod::inline SYNOD_ABI::detail {
@@ -65,5 +63,3 @@ class entry_sizes {
 };
 
 }  // namespace synod::inline SYNOD_ABI::detail
-
-#include "synod/base/detail/restore_macros.inc"

@@ -2,15 +2,13 @@
 // The records of an `indexed_log`; docs/stored-formats.md describes them.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <cstddef>
 #include <cstdint>
 #include <optional>
 #include <span>
 #include <vector>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/base/result.hpp"
 #include "synod/consensus/log.hpp"
 #include "synod/reflect/frame_bytes.hpp"
@@ -134,5 +132,3 @@ struct header {
 };
 
 }  // namespace synod::inline SYNOD_ABI::detail::indexed
-
-#include "synod/base/detail/restore_macros.inc"

@@ -2,14 +2,12 @@
 // The note by which a file log keeps an incoming snapshot across a restart.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <charconv>
 #include <cstdint>
 #include <string>
 #include <string_view>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/consensus/log.hpp"
 
 namespace synod::inline SYNOD_ABI::detail {
@@ -50,5 +48,3 @@ struct partial_snapshot {
 };
 
 }  // namespace synod::inline SYNOD_ABI::detail
-
-#include "synod/base/detail/restore_macros.inc"

@@ -2,8 +2,6 @@
 // Drives a store through writes, completions, restarts and crashes for `check_storage`.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <algorithm>
 #include <chrono>
 #include <cstddef>
@@ -13,14 +11,14 @@
 #include <utility>
 #include <vector>
 
-#include "synod/base/abi.hpp"
-#include "synod/base/random.hpp"
+#include "synod/base/detail/abi.hpp"
+#include "synod/base/detail/random.hpp"
+#include "synod/store/detail/storage_check_options.hpp"
 #include "synod/store/detail/storage_comparison.hpp"
 #include "synod/store/detail/storage_model.hpp"
+#include "synod/store/detail/storage_report.hpp"
 #include "synod/store/detail/storage_workload.hpp"
 #include "synod/store/detail/store_under_test.hpp"
-#include "synod/store/storage_check_options.hpp"
-#include "synod/store/storage_report.hpp"
 
 namespace synod::inline SYNOD_ABI::detail::conformance {
 
@@ -355,5 +353,3 @@ class checker {
 };
 
 }  // namespace synod::inline SYNOD_ABI::detail::conformance
-
-#include "synod/base/detail/restore_macros.inc"

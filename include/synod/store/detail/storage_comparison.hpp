@@ -2,8 +2,6 @@
 // Compares everything that can be read from a store with the model of `check_storage`.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <algorithm>
 #include <array>
 #include <cstddef>
@@ -14,12 +12,12 @@
 #include <string>
 #include <vector>
 
-#include "synod/base/abi.hpp"
-#include "synod/base/random.hpp"
-#include "synod/consensus/print.hpp"
+#include "synod/base/detail/abi.hpp"
+#include "synod/base/detail/random.hpp"
+#include "synod/consensus/detail/print.hpp"
 #include "synod/store/detail/storage_model.hpp"
+#include "synod/store/detail/storage_report.hpp"
 #include "synod/store/detail/store_under_test.hpp"
-#include "synod/store/storage_report.hpp"
 #include "synod/text.hpp"
 
 namespace synod::inline SYNOD_ABI::detail::conformance {
@@ -315,5 +313,3 @@ class comparison {
 };
 
 }  // namespace synod::inline SYNOD_ABI::detail::conformance
-
-#include "synod/base/detail/restore_macros.inc"

@@ -2,8 +2,6 @@
 // The reference log of `check_storage`. It shares no code with the stores that it checks.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
@@ -11,7 +9,7 @@
 #include <optional>
 #include <vector>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/consensus/log.hpp"
 
 namespace synod::inline SYNOD_ABI::detail::conformance {
@@ -104,5 +102,3 @@ struct model {
 };
 
 }  // namespace synod::inline SYNOD_ABI::detail::conformance
-
-#include "synod/base/detail/restore_macros.inc"

@@ -2,8 +2,6 @@
 // Generates the operations of `check_storage` and applies them to the model.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
@@ -11,13 +9,13 @@
 #include <string>
 #include <utility>
 
-#include "synod/base/abi.hpp"
-#include "synod/base/random.hpp"
+#include "synod/base/detail/abi.hpp"
+#include "synod/base/detail/random.hpp"
+#include "synod/consensus/detail/print.hpp"
 #include "synod/consensus/payload.hpp"
-#include "synod/consensus/print.hpp"
 #include "synod/reflect/frame_bytes.hpp"
 #include "synod/store/detail/storage_model.hpp"
-#include "synod/store/storage_report.hpp"
+#include "synod/store/detail/storage_report.hpp"
 #include "synod/text.hpp"
 
 namespace synod::inline SYNOD_ABI::detail::conformance {
@@ -295,5 +293,3 @@ class workload {
 };
 
 }  // namespace synod::inline SYNOD_ABI::detail::conformance
-
-#include "synod/base/detail/restore_macros.inc"

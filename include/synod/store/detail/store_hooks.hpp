@@ -8,7 +8,7 @@
 #include <span>
 #include <type_traits>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/base/detail/hook_probe.hpp"
 #include "synod/consensus/detail/host_hooks.hpp"
 #include "synod/store/log_store.hpp"

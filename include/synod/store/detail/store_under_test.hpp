@@ -2,8 +2,6 @@
 // Opens, crashes and closes a user's store for `check_storage`, and detects what it supports.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <concepts>
 #include <cstdint>
 #include <memory>
@@ -12,9 +10,9 @@
 #include <type_traits>
 #include <utility>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
+#include "synod/store/detail/storage_report.hpp"
 #include "synod/store/log_store.hpp"
-#include "synod/store/storage_report.hpp"
 #include "synod/text.hpp"
 
 namespace synod::inline SYNOD_ABI::detail::conformance {
@@ -128,5 +126,3 @@ class store_under_test {
 };
 
 }  // namespace synod::inline SYNOD_ABI::detail::conformance
-
-#include "synod/base/detail/restore_macros.inc"

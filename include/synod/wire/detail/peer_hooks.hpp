@@ -8,10 +8,10 @@
 #include <span>
 #include <string_view>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/base/detail/hook_probe.hpp"
-#include "synod/wire/peer_handler.hpp"
-#include "synod/wire/peer_hello.hpp"
+#include "synod/wire/detail/peer_handler.hpp"
+#include "synod/wire/detail/peer_hello.hpp"
 
 namespace synod::inline SYNOD_ABI::detail {
 

@@ -2,6 +2,7 @@
 """Wall clocks that jump by hours: lifetimes run in replicated time, which is monotonic."""
 
 import glob
+import subprocess
 import time
 
 from harness.case import case
@@ -19,6 +20,20 @@ def faketime():
     if not found:
         raise Skipped("clock jumps: no libfaketime here (package faketime)")
     return found[0]
+
+
+def real_timers(folder):
+    """A library to preload before libfaketime, which also shifts absolute timers of the monotonic
+    clock. Asio sets one whenever a deadline has passed, and it would then never fire."""
+    source = """
+        #include <sys/syscall.h>
+        #include <unistd.h>
+        int timerfd_settime(int timer, int flags, void const* value, void* old) {
+          return syscall(SYS_timerfd_settime, timer, flags, value, old);
+        }"""
+    library = folder / "real-timers.so"
+    subprocess.run(["cc", "-shared", "-fPIC", "-xc", "-", "-o", library], input=source, text=True, check=True)
+    return library
 
 
 def set_clock(node, offset):
@@ -63,6 +78,7 @@ def clock_jumps(context):
     """wall clocks jump by hours, forth and back, on one node or all: no lifetime ends early or late"""
     library = faketime()
     with context.cluster() as cluster:
+        library = f"{real_timers(context.folder)}:{library}"
         for node in cluster.nodes:
             node.clock = context.folder / f"clock-{node.number}"
             set_clock(node, 0)

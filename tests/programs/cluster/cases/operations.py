@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: BSL-1.0
-"""The commands of docs/operations.md, as they stand there."""
+"""The recipes of operations.md, beside this file."""
 
 import os
 import pathlib
@@ -10,7 +10,7 @@ from harness.cluster import tail
 from harness.outcome import expect, say, wait_until
 from harness.processes import end, spawn
 
-PAGE = pathlib.Path(__file__).parents[4] / "docs" / "operations.md"
+PAGE = pathlib.Path(__file__).with_suffix(".md")
 
 
 def addresses(*numbers):
@@ -19,7 +19,7 @@ def addresses(*numbers):
 
 @case(seconds=150)
 def operations(context):
-    """the page on running it for years is pasted into a shell, while clients write"""
+    """the server's recipes are pasted into a shell, while clients write"""
     steps = [(part.split("\n")[0], block) for part in PAGE.read_text().split("\n## ")
              for block in re.findall(r"```sh\n(.*?)```", part, re.DOTALL)]
     loses_data = [title for title, _ in steps].index("Recover from the loss of a majority")

@@ -271,6 +271,7 @@ TEST_CASE("consul: tokens and TLS", "[consul]") {
   authority const ours{files, "ours"}, foreign{files, "foreign"};
   auto const theirs = ours.sign("localhost", {.names = nullptr});
   auto const mine = ours.sign("client");
+  auto const stranger = foreign.sign("stranger");
   std::uint16_t const port = free_port();
   datacenter const servers{
       1,
@@ -295,10 +296,11 @@ TEST_CASE("consul: tokens and TLS", "[consul]") {
   CHECK(eventually(
       [&] { return synod::test::named(co::mutex{client, "job"}.lock(patient())).done(); }));
 
-  for (synod::backend_tls const& wrong :
-       std::vector<synod::backend_tls>{{mine.certificate, mine.key, foreign.file(), "localhost"},
-                                       {mine.certificate, mine.key, ours.file()},
-                                       {"", "", ours.file(), "localhost"}}) {
+  for (synod::backend_tls const& wrong : std::vector<synod::backend_tls>{
+           {mine.certificate, mine.key, foreign.file(), "localhost"},
+           {mine.certificate, mine.key, ours.file()},
+           {stranger.certificate, stranger.key, ours.file(), "localhost"},
+           {"", "", ours.file(), "localhost"}}) {
     options.tls = wrong;
     consul_client const rejected{options};
     CHECK(co::counter{rejected, "n"}.get().status() == call_status::permission_denied);

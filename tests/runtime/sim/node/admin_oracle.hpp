@@ -9,7 +9,7 @@
 #include <span>
 #include <vector>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/runtime/node/admin_calls.hpp"
 #include "tests/runtime/sim/node/client.hpp"
 #include "tests/runtime/sim/node/group.hpp"

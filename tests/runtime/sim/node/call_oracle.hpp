@@ -12,9 +12,9 @@
 #include <utility>
 #include <vector>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
+#include "synod/machine/detail/session_commands.hpp"
 #include "synod/machine/detail/session_history.hpp"
-#include "synod/machine/session_commands.hpp"
 #include "tests/runtime/sim/node/facts.hpp"
 #include "tests/runtime/sim/node/number_oracle.hpp"
 

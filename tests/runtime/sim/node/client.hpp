@@ -10,10 +10,11 @@
 #include <utility>
 #include <vector>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/runtime/plain/service_client.hpp"
 #include "synod/sim/detail/simulated_driver.hpp"
 #include "tests/runtime/sim/node/call_oracle.hpp"
+#include "tests/support/forget_cluster.hpp"
 
 namespace synod::inline SYNOD_ABI::detail::node_sim {
 
@@ -58,7 +59,7 @@ class simulated_client final : public caller,
   }
   /// What an operator does after replacing the cluster by one that may be unrelated.
   void restart() {
-    client_.forget_cluster();
+    ::synod::test::forget_cluster(client_);
     responses_at_restart_ = calls_.responses();
   }
   /// Requests in flight still arrive; responses are lost.

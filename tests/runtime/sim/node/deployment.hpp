@@ -13,7 +13,7 @@
 #include <utility>
 #include <vector>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/runtime/node/checked_options.hpp"
 #include "synod/runtime/node/node_notes.hpp"
 #include "tests/runtime/sim/node/admin_oracle.hpp"

@@ -12,13 +12,16 @@
 #include <utility>
 #include <vector>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/sim/detail/node_network.hpp"
 #include "tests/runtime/sim/node/file_disk.hpp"
 #include "tests/runtime/sim/node/options.hpp"
 #include "tests/runtime/sim/node/service.hpp"
 
 namespace synod::inline SYNOD_ABI::detail::node_sim {
+
+/// Hosts are numbered from 1. The last digit of a port is its host.
+inline constexpr std::size_t max_hosts = 8;
 
 /// A term and an index.
 using progress_mark = std::pair<std::uint64_t, std::uint64_t>;
@@ -101,6 +104,7 @@ struct group_facts {
   /// Of the programs that are installed from now on.
   std::uint32_t protocol = protocol_version;
   bool has_older_machine = false;  ///< likewise
+  bool holds_upgrades = false;     ///< for the nodes that start from now on
   bool has_poison = false;         ///< `apply` is faulty, so nodes may stop
   std::string last_failure;        ///< of any node
   std::deque<disk_record> disks;

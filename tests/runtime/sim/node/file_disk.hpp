@@ -11,7 +11,7 @@
 #include <string>
 #include <utility>
 
-#include "synod/service/any_log.hpp"
+#include "synod/service/detail/any_log.hpp"
 #include "synod/sim/detail/node_world.hpp"
 #include "tests/runtime/sim/volume.hpp"
 

@@ -13,7 +13,7 @@
 #include <string_view>
 #include <vector>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/raft/hard_state.hpp"
 #include "tests/runtime/sim/node/call_oracle.hpp"
 #include "tests/runtime/sim/node/identity_oracle.hpp"
@@ -228,6 +228,7 @@ class simulated_group : public group_facts {
     node_slot const& slot = slots[disk.node];
     service_setup setup{slot.options, slot.tuning, slot.arguments, &run.on_apply, &disk.database};
     setup.has_older_machine = slot.has_older_machine;
+    setup.options.holds_upgrades = holds_upgrades;
     run.differs = disk.differs;
     setup.has_other_rule = run.differs == difference::quorum_rule;
     setup.tuning.platform = run.differs == difference::platform ? "other" : "usual";

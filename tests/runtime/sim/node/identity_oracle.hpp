@@ -8,7 +8,7 @@
 #include <string>
 #include <utility>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/raft/description.hpp"
 #include "synod/raft/message.hpp"
 #include "synod/runtime/plain/join_barrier.hpp"

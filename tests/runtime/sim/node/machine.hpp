@@ -12,12 +12,12 @@
 #include <string_view>
 #include <vector>
 
-#include "synod/base/abi.hpp"
-#include "synod/base/random.hpp"
+#include "synod/base/detail/abi.hpp"
+#include "synod/base/detail/random.hpp"
 #include "synod/machine/detail/append.hpp"
-#include "synod/machine/era.hpp"
-#include "synod/machine/limit_visitor.hpp"
-#include "synod/machine/state_machine.hpp"
+#include "synod/machine/detail/era.hpp"
+#include "synod/machine/detail/limit_visitor.hpp"
+#include "synod/machine/detail/state_machine.hpp"
 #include "synod/reflect/decode.hpp"
 
 namespace synod::inline SYNOD_ABI::detail::node_sim {

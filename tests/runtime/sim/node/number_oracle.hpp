@@ -7,7 +7,7 @@
 #include <set>
 #include <string>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/sim/detail/node_world.hpp"
 #include "tests/runtime/sim/node/machine.hpp"
 

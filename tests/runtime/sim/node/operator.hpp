@@ -4,11 +4,13 @@
 
 #include <array>
 #include <cstddef>
+#include <cstdint>
 #include <numeric>
+#include <set>
 #include <string_view>
 #include <vector>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "tests/runtime/sim/node/group.hpp"
 
 namespace synod::inline SYNOD_ABI::detail::node_sim {
@@ -223,6 +225,25 @@ class group_operator {
       sim_.after(sim_.up_to(span), [this, id] { upgrade(id); });
       sim_.after(span, [this, id] { upgrade(id); });
     }
+    group_.holds_upgrades = group_.has_older_machine && span.ns % 2 == 0;
+    duration const trial{((healed_ - sim_.now()).ns - span.ns) / 2};
+    if (group_.holds_upgrades) sim_.after(duration{span.ns + trial.ns}, [this] { end_hold(); });
+  }
+  /// Restarts the nodes without the option. A cluster that had the older version must still have
+  /// it.
+  void end_hold() {
+    group_.holds_upgrades = false;
+    for (std::size_t id = 1; id < max_hosts && !group_.is_retired(); ++id) {
+      if (!group_.slots[id].is_up()) continue;
+      service_view const view = group_.slots[id].run->service->view();
+      if (older_clusters_.contains(view.cluster_id)) {
+        sim_.count("seen: a held upgrade");
+        if (view.version > 0U)
+          group_.violate_consensus("upgrade: it is in force although it is held");
+      }
+      group_.stop(id, ending::orderly);
+      start_soon(id);
+    }
   }
   void upgrade(std::size_t id) {
     node_slot& slot = group_.slots[id];
@@ -231,6 +252,10 @@ class group_operator {
     if (!has_older_protocol && !slot.has_older_machine) return;
     if (has_older_protocol) record(id, "change: upgrade");
     if (slot.has_older_machine) record(id, "change: upgrade of the machine");
+    if (slot.is_up()) {
+      service_view const view = slot.run->service->view();
+      if (view.version == 0U && view.cluster_id != 0) older_clusters_.insert(view.cluster_id);
+    }
     group_.stop(id, static_cast<ending>(sim_.below(3)));
     slot.protocol = protocol_version;
     slot.has_older_machine = false;
@@ -265,6 +290,7 @@ class group_operator {
   }
 
   simulated_group& group_;
+  std::set<std::uint64_t> older_clusters_;  // that had the older version in force
   world& sim_;
   instant healed_;
   std::size_t recovered_ = 0;  // the first node of a recovered cluster

@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "synod/runtime/plain/service_tuning.hpp"
-#include "synod/service/service_options.hpp"
+#include "synod/service/detail/service_options.hpp"
 #include "tests/runtime/sim/features.hpp"
 
 namespace synod::inline SYNOD_ABI::detail::node_sim {

@@ -4,7 +4,7 @@
 
 #include <memory>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/sim/detail/simulated_driver.hpp"
 #include "tests/runtime/sim/node/facts.hpp"
 

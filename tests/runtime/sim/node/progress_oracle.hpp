@@ -7,7 +7,7 @@
 #include <cstdint>
 #include <string>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/runtime/node/node_notes.hpp"
 #include "tests/runtime/sim/node/facts.hpp"
 

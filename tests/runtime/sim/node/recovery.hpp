@@ -9,7 +9,7 @@
 #include <span>
 #include <string>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/runtime/plain/fill_from_backup.hpp"
 #include "synod/service/go_on_alone.hpp"
 #include "synod/store/detail/backup_format.hpp"

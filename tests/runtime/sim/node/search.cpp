@@ -13,8 +13,8 @@
 #include <string_view>
 #include <vector>
 
-#include "synod/base/contract.hpp"
-#include "synod/base/mutant.hpp"
+#include "synod/base/detail/contract.hpp"
+#include "tests/mutants/mutant.hpp"
 #include "tests/runtime/sim/node/access_scripts.hpp"
 #include "tests/runtime/sim/node/bootstrap_scripts.hpp"
 #include "tests/runtime/sim/node/database_scripts.hpp"
@@ -177,6 +177,7 @@ constexpr std::string_view must_be_exercised[] = {"bootstrap: all",
                                                   "healing: only reads",
                                                   "healing: only writes",
                                                   "seen: a failed snapshot",
+                                                  "seen: a held upgrade",
                                                   "seen: a node ends during a load",
                                                   "seen: a partial restore does not open",
                                                   "repaired: lost disks need a forced recovery",

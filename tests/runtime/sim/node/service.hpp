@@ -6,17 +6,18 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <span>
 #include <string>
 #include <vector>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/machine/detail/program_types.hpp"
-#include "synod/replica/answer.hpp"
+#include "synod/replica/detail/answer.hpp"
 #include "synod/runtime/node/node_list.hpp"
 #include "synod/runtime/plain/service_tuning.hpp"
-#include "synod/service/outstanding_call.hpp"
-#include "synod/service/service_options.hpp"
+#include "synod/service/detail/outstanding_call.hpp"
+#include "synod/service/detail/service_options.hpp"
 #include "synod/sim/detail/simulated_driver.hpp"
 #include "tests/runtime/sim/node/database.hpp"
 #include "tests/runtime/sim/node/machine.hpp"
@@ -33,6 +34,7 @@ struct service_view {
   std::uint64_t memory_bytes = 0;  ///< of the log and the last snapshot
   chain_state state;               ///< empty while a database is being loaded
   bool is_sealed = false;
+  std::optional<std::uint32_t> version;  ///< of the machine, once one is in force
 };
 
 struct backup_copy {

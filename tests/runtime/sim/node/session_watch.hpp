@@ -9,8 +9,8 @@
 #include <span>
 #include <tuple>
 
-#include "synod/base/abi.hpp"
-#include "synod/machine/session_commands.hpp"
+#include "synod/base/detail/abi.hpp"
+#include "synod/machine/detail/session_commands.hpp"
 #include "synod/runtime/calls/proposal_filter.hpp"
 #include "synod/runtime/wire/peer_frames.hpp"
 #include "synod/runtime/wire/peer_link.hpp"

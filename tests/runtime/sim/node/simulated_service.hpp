@@ -11,7 +11,7 @@
 #include <utility>
 #include <vector>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/runtime/plain/backup_source.hpp"
 #include "synod/sim/detail/plain_process.hpp"
 #include "synod/text.hpp"
@@ -94,6 +94,7 @@ class simulated_service final : public running_service, private reply_handler {
   service_view view() const override {
     service_metrics const now = node_.current_metrics();
     auto const held = node_.log().wide().snapshot();
+    runtime::any_machine const& machine = node_.state().inner();
     return {now.who_leads,
             node_.core().members().who,
             now.applied,
@@ -101,8 +102,9 @@ class simulated_service final : public running_service, private reply_handler {
             now.counters.snapshots_installed,
             now.applied < now.compacted,
             node_.log_bytes() + (held ? held->bytes : 0),
-            state_of_(node_.state().inner()),
-            runtime::plain_state::history_access::of(node_.state()).is_sealed};
+            state_of_(machine),
+            runtime::plain_state::history_access::of(node_.state()).is_sealed,
+            machine.has_agreed() ? std::optional{machine.agreed().in_force.rules} : std::nullopt};
   }
   runtime::node_list const& nodes() const override { return node_.nodes(); }
   std::string unready() const override { return node_.unready(); }

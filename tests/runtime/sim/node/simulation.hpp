@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: BSL-1.0
 // One run of the node simulation: calls under random faults, then healing
-// (docs/testing.md).
+// (tests/README.md).
 #pragma once
 
 #include <array>
@@ -13,7 +13,7 @@
 #include <utility>
 #include <vector>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "tests/runtime/sim/fault_set.hpp"
 #include "tests/runtime/sim/node/coordination_users.hpp"
 #include "tests/runtime/sim/node/healing.hpp"

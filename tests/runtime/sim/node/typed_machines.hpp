@@ -14,8 +14,9 @@
 #include "synod/coordination/queue_machine.hpp"
 #include "synod/coordination/registry_machine.hpp"
 #include "synod/coordination/store_machine.hpp"
-#include "synod/machine/disk_machine.hpp"
+#include "synod/machine/detail/disk_machine.hpp"
 #include "synod/machine/typed_machine.hpp"
+#include "tests/runtime/sim/grown_records.hpp"
 #include "tests/runtime/sim/node/database.hpp"
 #include "tests/toolkit/machine/earlier_entries.hpp"
 
@@ -31,14 +32,18 @@ struct append_token_when_full {
 };
 struct read_state {};
 
-struct typed_chain {
+template <class Record>
+struct basic_chain {
   using calls = synod::calls<append_token, append_token_when_full, read_state>;
+  static constexpr std::uint32_t version = Record::version;
+  static constexpr date_use synod_date_use = Record::dates;
 
   std::string record = chain_record({});
   std::uint64_t limit = 1;
   std::string padding{};
+  sim_records::record_map<Record> recent{};
 
-  static typed_chain from(chain_arguments const& initial) {
+  static basic_chain from(chain_arguments const& initial) {
     return {chain_record({.origin = initial.origin, .hash = initial.origin}), initial.limit,
             std::string(4096 * initial.padding_pages, 'p')};
   }
@@ -46,6 +51,7 @@ struct typed_chain {
 
   std::string apply(context const& in, append_token const& call) {
     if (current_fault != nullptr) current_fault->apply(call.token, padding);
+    sim_records::write_record(recent, in.version, call.token, state().era != 0);
     chain_state next = state();
     append_to_chain(next, call.is_from_replica ? 0 : call.token, in.index, limit);
     return record = chain_record(next);
@@ -60,7 +66,10 @@ struct typed_chain {
     record = chain_record(next);
   }
   void visit_limits(limit_visitor const& visit) { visit(chain_machine::limit_name, limit); }
+  void migrate(migration_step const&) { sim_records::migrate_records(recent); }
 };
+using typed_chain = basic_chain<sim_records::first_record>;
+using grown_chain = basic_chain<sim_records::grown_record>;
 
 /// The version before `coordinated_chain`.
 struct uncoordinated_chain {
@@ -74,7 +83,7 @@ struct coordinated_chain {
   static constexpr std::uint32_t version = 1;
   static constexpr bool snapshot_by_copy = true;
 
-  part<typed_chain> chain{};
+  part<grown_chain> chain{};
   part<lease_table> leases{};
   part<coordination::store_machine> store{};
   part<coordination::lock_machine> locks{{.max_ttl = seconds(5)}};

@@ -71,9 +71,9 @@ typed_setup make_typed(service_setup const& setup) {
   return in_memory(setup, typed_chain::from(setup.arguments));
 }
 typed_setup make_coordinated(service_setup const& setup) {
-  typed_chain const chain = typed_chain::from(setup.arguments);
-  if (setup.has_older_machine) return in_memory(setup, uncoordinated_chain{{chain}});
-  return in_memory(setup, coordinated_chain{{chain}});
+  if (setup.has_older_machine)
+    return in_memory(setup, uncoordinated_chain{{typed_chain::from(setup.arguments)}});
+  return in_memory(setup, coordinated_chain{{grown_chain::from(setup.arguments)}});
 }
 typed_setup make_on_disk(service_setup const& setup) {
   std::uint64_t const limit = setup.arguments.limit;

@@ -10,10 +10,10 @@
 #include <utility>
 
 #include "synod/machine/calls.hpp"
-#include "synod/machine/context.hpp"
 #include "synod/machine/detail/command_scope.hpp"
+#include "synod/machine/detail/context.hpp"
 #include "synod/machine/fallible.hpp"
-#include "synod/reflect/time_types.hpp"
+#include "synod/reflect/detail/time_types.hpp"
 #include "synod/shard/transaction.hpp"
 #include "tests/runtime/sim/shard/history.hpp"
 

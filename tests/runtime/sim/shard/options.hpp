@@ -6,7 +6,7 @@
 #include <cstddef>
 #include <cstdint>
 
-#include "synod/service/sharded_options.hpp"
+#include "synod/service/detail/sharded_options.hpp"
 #include "tests/runtime/sim/features.hpp"
 
 namespace synod::test::shard_sim {
@@ -67,6 +67,7 @@ inline sharded_options draw_options(detail::node_sim::world& sim, shard_features
     options.administrators = {"client"};
     options.tls = detail::node_sim::simulated_tls;
   }
+  options.holds_upgrades = options.snapshot_entries % 2 == 0;
   if (features.has_tiny_limits) {
     options.max_log_bytes = 500 + sim.below(2000);
     options.snapshot_entries = from_one_to(4);

@@ -192,8 +192,8 @@ class cluster_oracle {
     return {};
   }
   static char const* leftovers(shard_state const& state) {
-    if (state.open_transactions() != 0) return "holds locks";
-    if (state.outcome_records() != 0) return "keeps outcome records";
+    if (!state.transactions().open.empty()) return "holds locks";
+    if (!state.transactions().outcomes.empty()) return "keeps outcome records";
     if (!ledger_in(state).prepared.empty()) return "has a prepare without commit or abort";
     return ledger_in(state).timer ? "has a deadline that does not expire" : nullptr;
   }

@@ -10,11 +10,13 @@
 #include <optional>
 #include <set>
 #include <string>
+#include <string_view>
 #include <utility>
 #include <vector>
 
 #include "tests/runtime/sim/shard/backup.hpp"
 #include "tests/runtime/sim/shard/disaster.hpp"
+#include "tests/runtime/sim/shard/taps.hpp"
 
 namespace synod::test::shard_sim {
 
@@ -54,9 +56,11 @@ class recovery_run {
 
  private:
   struct user {
-    explicit user(shard_process& own) : process(own) {}
+    user(shard_process& own, tapped_calls::delay_function delay_of)
+        : process(own), tap(own.calls(), std::move(delay_of)) {}
     shard_process& process;
-    bank_client bank{process.calls()};
+    tapped_calls tap;
+    bank_client bank{tap};
     std::size_t in_flight = 0;
   };
 
@@ -78,7 +82,12 @@ class recovery_run {
 
   void start_users() {
     for (user& each : users_) each.process.kill(true);
-    for (int i = 0; i < 2; ++i) schedule(users_.emplace_back(hosts_.start_client()));
+    // A disaster then finds transactions that have committed in only some of their shards.
+    auto const delay_of = [this](group_id /*shard*/, std::string_view step) {
+      bool const is_late = delays_commits_ && step == "commit" && world_.one_in(2);
+      return is_late ? world_.up_to(seconds(4)) : duration{};
+    };
+    for (int i = 0; i < 2; ++i) schedule(users_.emplace_back(hosts_.start_client(), delay_of));
   }
   void schedule(user& one) {
     world_.after(world_.up_to(milliseconds(120)), [this, &one] {
@@ -247,7 +256,8 @@ class recovery_run {
     auto const listed = review().torn(0);
     if (!listed) return world_.fail(std::string{"the torn transactions: "} + listed.what());
     std::size_t torn = 0;
-    work_.on_torn = [&](std::uint32_t id, workload::access_list const& left) {
+    work_.on_torn = [&](std::uint32_t id, workload::access_list const& left,
+                        workload::access_list const& lost) {
       ++torn;
       world_.count("seen: a torn transaction");
       // An era compacts the log, which a second recovery then lacks.
@@ -259,6 +269,15 @@ class recovery_run {
       };
       if (torn > listed->size() || std::ranges::none_of(*listed, names_it))
         world_.fail("operation #" + std::to_string(id) + " is torn, but not listed");
+      auto const names_the_losses = [&](torn_transaction const& each) {
+        auto const is_named = [&](account_access const& write) {
+          return each.missing_from.contains(static_cast<group_id>(write.account % hosts_.shards()));
+        };
+        return names_it(each) && (each.missing_from.empty() || std::ranges::all_of(lost, is_named));
+      };
+      if (std::ranges::none_of(*listed, names_the_losses))
+        world_.fail("operation #" + std::to_string(id) +
+                    " is missing from a shard that is not listed");
       world_.count("seen: a torn transaction is listed");
     };
     if (rest_.expect_deposits("after the recovery", work_, *admin_))
@@ -269,6 +288,7 @@ class recovery_run {
   shard_world world_;
   shard_features features_ = detail::node_sim::draw_features<shard_features>(world_);
   bool keeps_logs_ = !features_.has_tiny_limits && !features_.has_quota && world_.one_in(2);
+  bool delays_commits_ = world_.one_in(2);
   coordination_users coordination_{world_};
   shard_hosts hosts_{world_, random_setup()};
   workload work_{world_, hosts_.shards(), 3};

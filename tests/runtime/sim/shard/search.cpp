@@ -58,6 +58,7 @@ constexpr char const* mutants[] = {"rejection_ignores_the_others",
                                    "stray_shards_keep_serving",
                                    "shards_bootstrap_with_a_majority",
                                    "mesh_admits_lost_node",
+                                   "upgrade_ignores_the_hold",
                                    "shard_recovery_begins_no_era",
                                    "shared_log_discards_needed_batch"};
 
@@ -68,6 +69,7 @@ std::vector<std::string> must_be_exercised() {
                                "seen: a backup",
                                "seen: a restore",
                                "seen: a failed snapshot",
+                               "seen: a held upgrade",
                                "seen: a snapshot saved in the background",
                                "seen: progress beside lasting faults",
                                "seen: unsynced writes lost",

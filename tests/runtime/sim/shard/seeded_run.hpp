@@ -114,6 +114,26 @@ class seeded_run final : private state_observer {
     program_ = program::coordinated;
     hosts_.install(describe(program_), tapped_factory(setup_.options));
     target_.restart_each("change: upgrade");
+    if (setup_.options.holds_upgrades)
+      world_.after(world_.up_to(seconds(8)), [this] { finalize(true); });
+  }
+  /// As an operator who repeats it until it has had its effect.
+  void finalize(bool is_first) {
+    for (auto const& [id, node] : hosts_.nodes()) {
+      if (!node.runs()) continue;
+      node_network& network = node.process->node->network();
+      upgrade_status const now = network.machines().upgrade();
+      // After the loss of all disks, the new program creates another service.
+      if (now.version != 0 && is_first && network.machines().original())
+        world_.violate("an upgrade is in force although it is held");
+      if (now.version != 0) return;
+      if (now.phase != upgrade_phase::held) continue;
+      world_.count("seen: a held upgrade");
+      network.finalize_upgrade();
+      is_first = false;
+    }
+    if (!world_.is_over())
+      world_.after(milliseconds(300), [this, is_first] { finalize(is_first); });
   }
   /// For each start of a replica.
   ledger random_initial_state() {
@@ -286,8 +306,9 @@ class seeded_run final : private state_observer {
     aimed_.on_first_applied(shard, step);
   }
   void on_restored(shard_state const& state) override {
-    if (state.open_transactions() != 0) world_.count("seen: locks restored from a snapshot");
-    if (state.outcome_records() != 0) world_.count("seen: outcomes restored from a snapshot");
+    if (!state.transactions().open.empty()) world_.count("seen: locks restored from a snapshot");
+    if (!state.transactions().outcomes.empty())
+      world_.count("seen: outcomes restored from a snapshot");
   }
 
   struct fingerprints {

@@ -50,15 +50,22 @@ class sharded_target final : private detail::node_sim::fault_target {
   /// Makes one fault of a running node last until the next `heal`.
   void hinder(std::size_t id) {
     instant const never = world_.now() + hours(1);
-    std::size_t const how = world_.below(4);
+    std::size_t const how = world_.below(5);
     world_.trace("node " + std::to_string(id) + ": lasting fault " + std::to_string(how));
     identity_.on_delay(id);
     hosts_.at(id).process->background.stalls_until = never;
     hindered_ = id;
     if (how == 1) stop(id, static_cast<process_end>(world_.below(2)));
     if (how == 2) hosts_.at(id).disk->set_sync_delay(seconds(70));
-    if (how != 3) return;
-    for (auto const& peers : {existing_nodes(), clients_}) {
+    if (how < 3) return;
+    std::vector<std::size_t> lost_nodes = existing_nodes();
+    std::vector<std::size_t> lost_clients = clients_;
+    if (how == 4) {  // a partial partition: it still reaches one peer, and perhaps the clients
+      std::erase(lost_nodes, id);
+      std::erase(lost_nodes, std::size_t{lost_nodes[world_.below(lost_nodes.size())]});
+      if (world_.one_in(2)) lost_clients.clear();
+    }
+    for (auto const& peers : {lost_nodes, lost_clients}) {
       for (std::size_t const peer : peers)
         hosts_.net().between(id, peer).cut_until = hosts_.net().between(peer, id).cut_until = never;
     }

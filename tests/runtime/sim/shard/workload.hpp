@@ -46,8 +46,9 @@ class workload {
     }
   }
 
-  /// Called by `check`, with the writes that a recovery has left of a transaction.
-  std::function<void(std::uint32_t, access_list const&)> on_torn;
+  /// Called by `check`, with the writes that a recovery has left of a transaction, and those that
+  /// it has lost.
+  std::function<void(std::uint32_t, access_list const&, access_list const&)> on_torn;
 
   std::uint32_t accounts() const { return static_cast<std::uint32_t>(keys_.size()); }
   std::string const& key(std::size_t account) const { return keys_[account]; }
@@ -160,10 +161,11 @@ class workload {
     };
     if (one.outcome == ending::done && one.accesses[0].change && is_missing(one.accesses[0]))
       world_.count("seen: a write that a forced recovery lost");
-    bool const lacks_a_write = std::ranges::any_of(
-        one.accesses, [&](account_access const& each) { return each.change && is_missing(each); });
+    access_list lost = one.accesses;
+    std::erase_if(lost,
+                  [&](account_access const& each) { return !each.change || !is_missing(each); });
     std::erase_if(one.accesses, is_missing);
-    if (lacks_a_write && !one.accesses.empty() && on_torn) on_torn(id, one.accesses);
+    if (!lost.empty() && !one.accesses.empty() && on_torn) on_torn(id, one.accesses, lost);
     for (account_access& each : one.accesses) each.seen.reset();
     one.outcome = ending::unknown;
   }

@@ -2,8 +2,6 @@
 // `admin` for a plain service.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <algorithm>
 #include <chrono>
 #include <cstddef>
@@ -19,15 +17,15 @@
 #include <vector>
 
 #include "synod/adapters/detail/backup_file.hpp"
-#include "synod/adapters/random_bits.hpp"
-#include "synod/base/abi.hpp"
+#include "synod/adapters/detail/random_bits.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/runtime/asio/admin_backend.hpp"
 #include "synod/runtime/asio/client_host.hpp"
 #include "synod/runtime/asio/running_host.hpp"
 #include "synod/runtime/node/admin_calls.hpp"
 #include "synod/runtime/node/degradation.hpp"
 #include "synod/runtime/node/node_edit.hpp"
-#include "synod/service/byte_calls.hpp"
+#include "synod/service/detail/byte_calls.hpp"
 #include "synod/service/detail/channel.hpp"
 #include "synod/service/detail/erased_machine.hpp"
 
@@ -71,6 +69,7 @@ class plain_admin final : public runtime::admin_backend,
                        now->id,          now->leader,     now->term,    now->applied,
                        now->state_bytes, now->quota_bytes};
     all.is_stale = is_stale;
+    all.upgrade = now->upgrade;
     if (is_stale && all.problem.empty()) all.problem = "no majority responds";
     all.degraded = runtime::degradation_text(runtime::down_among(now->members), now->shortage);
     for (std::size_t i = 0; i < std::min(now->members.size(), now->protocols.size()); ++i) {
@@ -157,6 +156,9 @@ class plain_admin final : public runtime::admin_backend,
     }
   }
   reply<void> unseal() override { return set_seal(false); }
+  call_status request_finalization() override {
+    return ask<runtime::node_status>(runtime::finalize_upgrade{}).status();
+  }
 
  private:
   /// Long enough for the client to leave one node that is cut off.
@@ -318,5 +320,3 @@ class plain_admin final : public runtime::admin_backend,
 };
 
 }  // namespace synod::inline SYNOD_ABI::adapters::detail
-
-#include "synod/base/detail/restore_macros.inc"

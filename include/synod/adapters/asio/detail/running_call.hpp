@@ -2,8 +2,6 @@
 // One asynchronous call from its first attempt to its end.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <array>
 #include <boost/asio/associated_executor.hpp>
 #include <boost/asio/basic_waitable_timer.hpp>
@@ -22,11 +20,10 @@
 #include <type_traits>
 #include <utility>
 
-#include "synod/adapters/asio/call_attempt.hpp"
-#include "synod/adapters/asio/call_error.hpp"
-#include "synod/adapters/asio/call_group.hpp"
+#include "synod/adapters/asio/detail/call_attempt.hpp"
+#include "synod/adapters/asio/detail/call_error.hpp"
+#include "synod/adapters/asio/detail/call_group.hpp"
 #include "synod/base/chrono.hpp"
-#include "synod/base/mutant.hpp"
 #include "synod/resilience/resilient.hpp"
 
 #if SYNOD_ASIO_CANCELS
@@ -147,7 +144,7 @@ class running_call final : public std::enable_shared_from_this<
 
   template <class Event>
   void in_turn(Event event) {
-    if (SYNOD_MUTANT(events_interrupt, is_following_, false)) {
+    if (is_following_) {
       boost::asio::post(executor_, std::move(event));
     } else {
       event();
@@ -210,7 +207,7 @@ class running_call final : public std::enable_shared_from_this<
 #endif
     std::optional<stop_type> how =
         release(one, is_late ? call_outcome::failure : call_outcome::cancelled, why);
-    if (!SYNOD_MUTANT(losers_are_not_stopped, runs, false)) return;
+    if (!runs) return;
 #if SYNOD_ASIO_CANCELS
     signal->emit(boost::asio::cancellation_type::terminal);
 #endif
@@ -264,11 +261,7 @@ class running_call final : public std::enable_shared_from_this<
       });
     };
     caller_.reset();
-    if (SYNOD_MUTANT(call_answers_at_once, true, false)) {
-      boost::asio::post(executor_, std::move(tell));
-    } else {
-      tell();
-    }
+    boost::asio::post(executor_, std::move(tell));
   }
 
 #if SYNOD_ASIO_CANCELS
@@ -307,5 +300,3 @@ class running_call final : public std::enable_shared_from_this<
 };
 
 }  // namespace synod::inline SYNOD_ABI::adapters::detail
-
-#include "synod/base/detail/restore_macros.inc"

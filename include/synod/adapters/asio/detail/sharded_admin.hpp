@@ -2,8 +2,6 @@
 // `admin` for a sharded service.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
@@ -16,7 +14,7 @@
 #include <vector>
 
 #include "synod/adapters/files/sharded_backup.hpp"
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/runtime/asio/admin_backend.hpp"
 #include "synod/runtime/asio/running_host.hpp"
 #include "synod/runtime/node/admin_calls.hpp"
@@ -47,6 +45,7 @@ class sharded_admin final : public runtime::admin_backend,
     auto const now = placement(*seen);
     if (!now) return now.status();
     service_status all{{}, now->is_balanced, now->obstacle, *now};
+    all.upgrade = seen->upgrade;
     all.is_stale = !now->metadata.has_majority;
     for (shard_node_status const& each : now->nodes) {
       member_role role =
@@ -106,6 +105,19 @@ class sharded_admin final : public runtime::admin_backend,
     throw_backup_error(path, "a sharded service cannot move to disk, so it has no final backup");
   }
   reply<void> unseal() override { return call_status::not_supported; }
+  call_status request_finalization() override {
+    using namespace runtime::sharding;
+    return wait_for_step<void>(runner_, {},
+                               [&](auto const& then) {
+                                 router().send(metadata_group, delivery::question, finalize_query,
+                                               {}, [then](call_status status, byte_view response) {
+                                                 then(status == call_status::done
+                                                          ? synod::detail::status_in(response)
+                                                          : status);
+                                               });
+                               })
+        .status();
+  }
 
   // --- for synodctl; all but `review` throw `service_error` ---
 
@@ -181,5 +193,3 @@ class sharded_admin final : public runtime::admin_backend,
 };
 
 }  // namespace synod::inline SYNOD_ABI::adapters::detail
-
-#include "synod/base/detail/restore_macros.inc"

@@ -2,8 +2,6 @@
 // What backends with counters, elections or a registry must do.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <atomic>
 #include <chrono>
 #include <cstdint>
@@ -15,7 +13,7 @@
 #include <vector>
 
 #include "synod/adapters/conformance/detail/harness.hpp"
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 
 namespace synod::inline SYNOD_ABI::adapters::detail::conformance {
 
@@ -203,5 +201,3 @@ inline void registry_survives_faults(harness const& at) {
 }
 
 }  // namespace synod::inline SYNOD_ABI::adapters::detail::conformance
-
-#include "synod/base/detail/restore_macros.inc"

@@ -2,8 +2,6 @@
 // What one check of a backend works with.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <algorithm>
 #include <chrono>
 #include <functional>
@@ -17,10 +15,10 @@
 #include <thread>
 #include <utility>
 
-#include "synod/adapters/conformance/backend_report.hpp"
+#include "synod/adapters/conformance/detail/backend_report.hpp"
 #include "synod/adapters/conformance/detail/tcp_relay.hpp"
 #include "synod/adapters/detail/lock_engine/text.hpp"
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 
 namespace synod::inline SYNOD_ABI::adapters::detail::conformance {
 
@@ -191,5 +189,3 @@ class harness {
 };
 
 }  // namespace synod::inline SYNOD_ABI::adapters::detail::conformance
-
-#include "synod/base/detail/restore_macros.inc"

@@ -2,8 +2,6 @@
 // What every backend with mutexes must do.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <algorithm>
 #include <array>
 #include <atomic>
@@ -17,7 +15,7 @@
 #include <vector>
 
 #include "synod/adapters/conformance/detail/harness.hpp"
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/runtime/wire/single_line.hpp"
 
 namespace synod::inline SYNOD_ABI::adapters::detail::conformance {
@@ -214,5 +212,3 @@ inline void contention_survives_restart(harness const& at) {
 }
 
 }  // namespace synod::inline SYNOD_ABI::adapters::detail::conformance
-
-#include "synod/base/detail/restore_macros.inc"

@@ -2,8 +2,6 @@
 // What a client must outlast in a server's ordinary operation.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <algorithm>
 #include <atomic>
 #include <chrono>
@@ -17,7 +15,7 @@
 #include <vector>
 
 #include "synod/adapters/conformance/detail/harness.hpp"
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 
 namespace synod::inline SYNOD_ABI::adapters::detail::conformance {
 
@@ -180,5 +178,3 @@ inline void handles_leave_nothing(harness const& at) {
 }
 
 }  // namespace synod::inline SYNOD_ABI::adapters::detail::conformance
-
-#include "synod/base/detail/restore_macros.inc"

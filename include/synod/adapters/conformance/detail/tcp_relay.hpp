@@ -2,8 +2,6 @@
 // A TCP relay on loopback that loses responses and delays requests.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <netinet/in.h>
 #include <netinet/tcp.h>
 #include <poll.h>
@@ -24,7 +22,7 @@
 #include <thread>
 #include <utility>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 
 namespace synod::inline SYNOD_ABI::adapters::detail::conformance {
 
@@ -200,5 +198,3 @@ class tcp_relay {
 };
 
 }  // namespace synod::inline SYNOD_ABI::adapters::detail::conformance
-
-#include "synod/base/detail/restore_macros.inc"

@@ -2,8 +2,6 @@
 // Instances in Consul's service catalog.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <algorithm>
 #include <cmath>
 #include <cstddef>
@@ -16,7 +14,7 @@
 
 #include "synod/adapters/http/detail/api.hpp"
 #include "synod/adapters/http/detail/encoding.hpp"
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 
 namespace synod::inline SYNOD_ABI::adapters::detail::remote {
 
@@ -164,5 +162,3 @@ inline instance_list read_consul_instances(json const& entries) {
 }
 
 }  // namespace synod::inline SYNOD_ABI::adapters::detail::remote
-
-#include "synod/base/detail/restore_macros.inc"

@@ -2,8 +2,6 @@
 // A lock as `consul lock` takes it: the key NAME/.lock, acquired by a session.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <algorithm>
 #include <cstdint>
 #include <string>
@@ -11,7 +9,7 @@
 
 #include "synod/adapters/consul/detail/store.hpp"
 #include "synod/adapters/http/detail/encoding.hpp"
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 
 namespace synod::inline SYNOD_ABI::adapters::detail::remote {
 
@@ -179,5 +177,3 @@ class consul_lock final : public claim {
 };
 
 }  // namespace synod::inline SYNOD_ABI::adapters::detail::remote
-
-#include "synod/base/detail/restore_macros.inc"

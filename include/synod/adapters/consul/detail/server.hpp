@@ -2,19 +2,17 @@
 // Locks, elections, counters and the registry on Consul.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <algorithm>
 #include <cstdint>
 #include <memory>
 #include <optional>
 #include <string>
 
-#include "synod/adapters/consul/consul_options.hpp"
 #include "synod/adapters/consul/detail/catalog.hpp"
+#include "synod/adapters/consul/detail/consul_options.hpp"
 #include "synod/adapters/consul/detail/lock.hpp"
 #include "synod/adapters/http/detail/encoding.hpp"
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/base/detail/utf8.hpp"
 #include "synod/coordination/detail/follower_states.hpp"
 
@@ -124,5 +122,3 @@ class consul_server final : public server_api {
 };
 
 }  // namespace synod::inline SYNOD_ABI::adapters::detail::remote
-
-#include "synod/base/detail/restore_macros.inc"

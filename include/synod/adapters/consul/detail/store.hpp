@@ -2,8 +2,6 @@
 // Consul's key-value store and blocking queries.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <algorithm>
 #include <cstdint>
 #include <string>
@@ -11,7 +9,7 @@
 
 #include "synod/adapters/http/detail/api.hpp"
 #include "synod/adapters/http/detail/encoding.hpp"
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 
 namespace synod::inline SYNOD_ABI::adapters::detail::remote {
 
@@ -104,5 +102,3 @@ class consul_store {
 };
 
 }  // namespace synod::inline SYNOD_ABI::adapters::detail::remote
-
-#include "synod/base/detail/restore_macros.inc"

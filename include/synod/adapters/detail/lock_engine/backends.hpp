@@ -2,8 +2,6 @@
 // The interfaces that the coordination handles use, on an `engine`.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <cstdint>
 #include <memory>
 #include <optional>
@@ -11,7 +9,7 @@
 #include <utility>
 
 #include "synod/adapters/detail/lock_engine/engine.hpp"
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/coordination/detail/counter_backend.hpp"
 #include "synod/coordination/detail/lock_backend.hpp"
 #include "synod/coordination/detail/name_rule.hpp"
@@ -179,5 +177,3 @@ class engine_registry final : public coordination::detail::registry_backend {
 };
 
 }  // namespace synod::inline SYNOD_ABI::adapters::detail::remote
-
-#include "synod/base/detail/restore_macros.inc"

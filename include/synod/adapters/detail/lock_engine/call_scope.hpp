@@ -2,8 +2,6 @@
 // The deadline and cancellation of one operation, and its only way to wait.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <coroutine>
 #include <functional>
 #include <memory>
@@ -11,9 +9,9 @@
 #include <vector>
 
 #include "synod/adapters/detail/lock_engine/task.hpp"
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/base/reply.hpp"
-#include "synod/service/operation.hpp"
+#include "synod/service/detail/operation.hpp"
 
 namespace synod::inline SYNOD_ABI::adapters::detail::remote {
 
@@ -105,5 +103,3 @@ class call_scope {
 };
 
 }  // namespace synod::inline SYNOD_ABI::adapters::detail::remote
-
-#include "synod/base/detail/restore_macros.inc"

@@ -2,8 +2,6 @@
 // Leases that exist only in the client: renewing one renews each of its claims.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
@@ -17,10 +15,10 @@
 
 #include "synod/adapters/detail/lock_engine/system.hpp"
 #include "synod/adapters/detail/lock_engine/turn.hpp"
-#include "synod/adapters/random_bits.hpp"
-#include "synod/base/abi.hpp"
+#include "synod/adapters/detail/random_bits.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/coordination/detail/retry_rule.hpp"
-#include "synod/service/lease.hpp"
+#include "synod/service/detail/lease.hpp"
 
 namespace synod::inline SYNOD_ABI::adapters::detail::remote {
 
@@ -288,5 +286,3 @@ class claim_table {
 };
 
 }  // namespace synod::inline SYNOD_ABI::adapters::detail::remote
-
-#include "synod/base/detail/restore_macros.inc"

@@ -2,15 +2,13 @@
 // What the clients of ZooKeeper, Consul and Kubernetes share.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <memory>
 #include <string>
 #include <type_traits>
 #include <utility>
 
 #include "synod/adapters/detail/lock_engine/backends.hpp"
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/coordination/counter.hpp"
 #include "synod/coordination/election.hpp"
 #include "synod/coordination/mutex.hpp"
@@ -74,5 +72,3 @@ class client_base {
 };
 
 }  // namespace synod::inline SYNOD_ABI::adapters::detail::remote
-
-#include "synod/base/detail/restore_macros.inc"

@@ -2,8 +2,6 @@
 // The names of lock requests in ZooKeeper's recipes.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <algorithm>
 #include <cstdint>
 #include <initializer_list>
@@ -14,7 +12,7 @@
 #include <vector>
 
 #include "synod/adapters/detail/lock_engine/text.hpp"
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 
 namespace synod::inline SYNOD_ABI::adapters::detail::remote {
 
@@ -43,5 +41,3 @@ inline std::vector<std::string> queue_of(std::vector<std::string> const& childre
 }
 
 }  // namespace synod::inline SYNOD_ABI::adapters::detail::remote
-
-#include "synod/base/detail/restore_macros.inc"

@@ -2,8 +2,6 @@
 // A counter as one value that is replaced by compare-and-swap.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <cstddef>
 #include <cstdint>
 #include <optional>
@@ -12,7 +10,7 @@
 #include <vector>
 
 #include "synod/adapters/detail/lock_engine/text.hpp"
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 
 namespace synod::inline SYNOD_ABI::adapters::detail::remote {
 
@@ -54,5 +52,3 @@ inline std::optional<counter_record> parse_counter(std::string_view text) {
 }
 
 }  // namespace synod::inline SYNOD_ABI::adapters::detail::remote
-
-#include "synod/base/detail/restore_macros.inc"

@@ -2,8 +2,6 @@
 // Counters by compare-and-swap, with exactly-once writes.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <algorithm>
 #include <cstdint>
 #include <optional>
@@ -12,9 +10,9 @@
 #include "synod/adapters/detail/lock_engine/counter_record.hpp"
 #include "synod/adapters/detail/lock_engine/system.hpp"
 #include "synod/adapters/detail/lock_engine/turn.hpp"
-#include "synod/adapters/random_bits.hpp"
-#include "synod/base/abi.hpp"
+#include "synod/adapters/detail/random_bits.hpp"
 #include "synod/base/compiler.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/coordination/counter_machine.hpp"
 
 namespace synod::inline SYNOD_ABI::adapters::detail::remote {
@@ -119,5 +117,3 @@ class counters {
 };
 
 }  // namespace synod::inline SYNOD_ABI::adapters::detail::remote
-
-#include "synod/base/detail/restore_macros.inc"

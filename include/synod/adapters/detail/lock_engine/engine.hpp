@@ -2,8 +2,6 @@
 // The thread and state that a client shares with its handles.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <cstddef>
 #include <cstdint>
 #include <functional>
@@ -14,9 +12,9 @@
 
 #include "synod/adapters/detail/lock_engine/claim_table.hpp"
 #include "synod/adapters/detail/lock_engine/counters.hpp"
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/runtime/asio/client_loop.hpp"
-#include "synod/service/service_options.hpp"
+#include "synod/service/detail/service_options.hpp"
 
 namespace synod::inline SYNOD_ABI::adapters::detail::remote {
 
@@ -103,5 +101,3 @@ class engine {
 using engine_ptr = std::shared_ptr<engine>;
 
 }  // namespace synod::inline SYNOD_ABI::adapters::detail::remote
-
-#include "synod/base/detail/restore_macros.inc"

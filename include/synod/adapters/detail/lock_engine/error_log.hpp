@@ -2,8 +2,6 @@
 // Keeps and reports the reasons for failures, which a `call_status` cannot carry.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <cstddef>
 #include <functional>
 #include <mutex>
@@ -12,7 +10,7 @@
 #include <string_view>
 #include <utility>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/service/detail/scheduler.hpp"
 
 namespace synod::inline SYNOD_ABI::adapters::detail::remote {
@@ -54,5 +52,3 @@ class error_log {
 };
 
 }  // namespace synod::inline SYNOD_ABI::adapters::detail::remote
-
-#include "synod/base/detail/restore_macros.inc"

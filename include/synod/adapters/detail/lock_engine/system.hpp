@@ -2,8 +2,6 @@
 // What differs between ZooKeeper, Consul and Kubernetes. All of it runs in the client's thread.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <atomic>
 #include <bit>
 #include <cstdint>
@@ -18,7 +16,7 @@
 #include "synod/adapters/detail/lock_engine/call_scope.hpp"
 #include "synod/adapters/detail/lock_engine/error_log.hpp"
 #include "synod/adapters/detail/lock_engine/text.hpp"
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/coordination/lock_calls.hpp"
 #include "synod/coordination/registry_machine.hpp"
 
@@ -154,5 +152,3 @@ class server_api {
 };
 
 }  // namespace synod::inline SYNOD_ABI::adapters::detail::remote
-
-#include "synod/base/detail/restore_macros.inc"

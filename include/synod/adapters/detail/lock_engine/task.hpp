@@ -2,8 +2,6 @@
 // Coroutines for operations that take several requests.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <coroutine>
 #include <exception>
 #include <functional>
@@ -11,7 +9,7 @@
 #include <type_traits>
 #include <utility>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 
 namespace synod::inline SYNOD_ABI::adapters::detail::remote {
 
@@ -76,5 +74,3 @@ detached_task spawn(task<T> work, std::type_identity_t<std::function<void(T)>> t
 }
 
 }  // namespace synod::inline SYNOD_ABI::adapters::detail::remote
-
-#include "synod/base/detail/restore_macros.inc"

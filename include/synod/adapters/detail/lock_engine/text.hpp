@@ -2,8 +2,6 @@
 // Names, numbers and bytes as other systems store them.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <boost/uuid/uuid.hpp>
 #include <boost/uuid/uuid_io.hpp>
 
@@ -17,9 +15,9 @@
 #include <string_view>
 #include <vector>
 
-#include "synod/adapters/random_bits.hpp"
-#include "synod/base/abi.hpp"
-#include "synod/base/random.hpp"
+#include "synod/adapters/detail/random_bits.hpp"
+#include "synod/base/detail/abi.hpp"
+#include "synod/base/detail/random.hpp"
 
 namespace synod::inline SYNOD_ABI::adapters::detail::remote {
 
@@ -71,5 +69,3 @@ inline std::uint64_t hash_with(std::uint64_t hash, std::string_view text) {
 }
 
 }  // namespace synod::inline SYNOD_ABI::adapters::detail::remote
-
-#include "synod/base/detail/restore_macros.inc"

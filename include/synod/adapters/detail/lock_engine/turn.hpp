@@ -2,14 +2,12 @@
 // Lets a client's operations on one name run one after another.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <list>
 #include <map>
 #include <string>
 
 #include "synod/adapters/detail/lock_engine/call_scope.hpp"
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 
 namespace synod::inline SYNOD_ABI::adapters::detail::remote {
 
@@ -41,5 +39,3 @@ class turn {
 };
 
 }  // namespace synod::inline SYNOD_ABI::adapters::detail::remote
-
-#include "synod/base/detail/restore_macros.inc"

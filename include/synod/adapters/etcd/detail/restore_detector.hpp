@@ -2,8 +2,6 @@
 // Remembers enough of etcd's history to notice that a restore has replaced it.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
@@ -15,9 +13,8 @@
 #include <variant>
 #include <vector>
 
-#include "synod/adapters/etcd/messages.hpp"
-#include "synod/base/abi.hpp"
-#include "synod/base/mutant.hpp"
+#include "synod/adapters/etcd/detail/messages.hpp"
+#include "synod/base/detail/abi.hpp"
 
 namespace synod::inline SYNOD_ABI::adapters::detail::etcd {
 
@@ -143,7 +140,6 @@ class restore_detector {
     if (!is_in_doubt_ && change.revision > newest.revision) newest = std::move(change);
   }
   void begin_era(response_header first, std::string const& evidence) {
-    if (SYNOD_MUTANT(etcd_ignores_restore, false, true)) return;
     lost_revision_ = std::max(lost_revision_, known_.header.revision);
     first_revision_ = first.revision;
     known_ = {era() + 1, first};
@@ -164,5 +160,3 @@ class restore_detector {
 };
 
 }  // namespace synod::inline SYNOD_ABI::adapters::detail::etcd
-
-#include "synod/base/detail/restore_macros.inc"

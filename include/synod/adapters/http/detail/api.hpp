@@ -2,8 +2,6 @@
 // Requests to a JSON API: endpoints, the token, retries and the meaning of errors.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <algorithm>
 #include <array>
 #include <cstddef>
@@ -20,11 +18,11 @@
 #include "synod/adapters/detail/lock_engine/system.hpp"
 #include "synod/adapters/http/detail/json.hpp"
 #include "synod/adapters/http/detail/transfers.hpp"
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/base/detail/backoff.hpp"
 #include "synod/runtime/wire/single_line.hpp"
-#include "synod/service/service_options.hpp"
-#include "synod/wire/peer_address.hpp"
+#include "synod/service/detail/service_options.hpp"
+#include "synod/wire/detail/peer_address.hpp"
 
 namespace synod::inline SYNOD_ABI::adapters::detail::remote {
 
@@ -335,6 +333,11 @@ class http_api {
     return outcome == CURLE_PEER_FAILED_VERIFICATION || outcome == CURLE_SSL_CERTPROBLEM ||
            outcome == CURLE_SSL_CACERT_BADFILE;
   }
+  /// The server has rejected the client's certificate, or does not use TLS.
+  static bool is_tls_mismatch(char const* error) {
+    return (mentions(error, "alert") && mentions(error, "certificate")) ||
+           mentions(error, "unknown ca") || mentions(error, "wrong version number");
+  }
   /// `unknown` if another attempt may succeed.
   call_status status_of(http_transfer const& done, std::size_t endpoint) {
     if (done.response.size() > http_transfers::max_response_bytes)
@@ -345,9 +348,8 @@ class http_api {
              done.outcome == CURLE_OPERATION_TIMEDOUT || done.outcome == CURLE_COULDNT_CONNECT
                  ? ""
                  : done.error.data());
-      return mentions(done.error.data(), "alert") && mentions(done.error.data(), "certificate")
-                 ? call_status::permission_denied
-                 : call_status::unknown;
+      return is_tls_mismatch(done.error.data()) ? call_status::permission_denied
+                                                : call_status::unknown;
     }
     if (done.filtered == "true") report(endpoint, "the token may not read all results", "");
     if (done.status / 100 == 2) return call_status::done;
@@ -358,10 +360,11 @@ class http_api {
   }
   /// Older versions of Consul report most errors as 500, so the text decides too.
   static call_status status_of_error(long status, std::string const& text) {
-    static constexpr std::array<std::pair<std::string_view, call_status>, 7> known{
+    static constexpr std::array<std::pair<std::string_view, call_status>, 8> known{
         {{"exceeded quota", call_status::over_quota},
          {"database space exceeded", call_status::over_quota},
          {"invalid key name", call_status::invalid_argument},
+         {"Invalid Session TTL", call_status::invalid_ttl},
          {"Permission denied", call_status::permission_denied},
          {"ACL not found", call_status::permission_denied},
          {"does not have associated TTL", call_status::done},
@@ -392,5 +395,3 @@ class http_api {
 };
 
 }  // namespace synod::inline SYNOD_ABI::adapters::detail::remote
-
-#include "synod/base/detail/restore_macros.inc"

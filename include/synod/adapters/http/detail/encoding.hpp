@@ -2,8 +2,6 @@
 // Bytes in URLs and in JSON strings.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <curl/curl.h>
 #include <boost/beast/core/detail/base64.hpp>
 
@@ -14,7 +12,7 @@
 #include <string_view>
 
 #include "synod/adapters/detail/lock_engine/text.hpp"
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 
 namespace synod::inline SYNOD_ABI::adapters::detail::remote {
 
@@ -55,5 +53,3 @@ inline std::string from_base64(std::string_view text) {
 }
 
 }  // namespace synod::inline SYNOD_ABI::adapters::detail::remote
-
-#include "synod/base/detail/restore_macros.inc"

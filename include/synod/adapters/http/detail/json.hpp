@@ -2,15 +2,13 @@
 // Reads a server's JSON without exceptions: what is absent or of another type is empty.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <nlohmann/json.hpp>
 
 #include <cstdint>
 #include <string>
 #include <string_view>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 
 namespace synod::inline SYNOD_ABI::adapters::detail::remote {
 
@@ -62,5 +60,3 @@ inline json& object_at(json& object, std::string const& name) {
 }
 
 }  // namespace synod::inline SYNOD_ABI::adapters::detail::remote
-
-#include "synod/base/detail/restore_macros.inc"

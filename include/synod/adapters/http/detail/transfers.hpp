@@ -2,8 +2,6 @@
 // HTTP requests by libcurl, in a thread of their own.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <curl/curl.h>
 
 #include <algorithm>
@@ -22,12 +20,12 @@
 #include <utility>
 #include <vector>
 
-#include "synod/adapters/backend_tls.hpp"
+#include "synod/adapters/detail/backend_tls.hpp"
 #include "synod/adapters/detail/lock_engine/text.hpp"
-#include "synod/base/abi.hpp"
-#include "synod/base/time.hpp"
+#include "synod/base/detail/abi.hpp"
+#include "synod/base/detail/time.hpp"
 #include "synod/runtime/asio/blocked_signals.hpp"
-#include "synod/service/cancellation.hpp"
+#include "synod/service/detail/cancellation.hpp"
 
 namespace synod::inline SYNOD_ABI::adapters::detail::remote {
 
@@ -274,5 +272,3 @@ class http_transfers {
 };
 
 }  // namespace synod::inline SYNOD_ABI::adapters::detail::remote
-
-#include "synod/base/detail/restore_macros.inc"

@@ -2,8 +2,6 @@
 // The ready endpoints of a Service.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <cstdint>
 #include <map>
 #include <optional>
@@ -13,8 +11,8 @@
 
 #include "synod/adapters/detail/lock_engine/system.hpp"
 #include "synod/adapters/http/detail/json.hpp"
-#include "synod/base/abi.hpp"
-#include "synod/wire/peer_address.hpp"
+#include "synod/base/detail/abi.hpp"
+#include "synod/wire/detail/peer_address.hpp"
 
 namespace synod::inline SYNOD_ABI::adapters::detail::remote {
 
@@ -64,5 +62,3 @@ inline reply<instance_list> read_endpoint_slices(json const& slices, std::string
 }
 
 }  // namespace synod::inline SYNOD_ABI::adapters::detail::remote
-
-#include "synod/base/detail/restore_macros.inc"

@@ -2,8 +2,6 @@
 // One long-lived watch of Kubernetes' API.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <algorithm>
 #include <cstddef>
 #include <string>
@@ -12,7 +10,7 @@
 
 #include "synod/adapters/http/detail/api.hpp"
 #include "synod/adapters/http/detail/encoding.hpp"
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 
 namespace synod::inline SYNOD_ABI::adapters::detail::remote {
 
@@ -90,5 +88,3 @@ class event_stream {
 };
 
 }  // namespace synod::inline SYNOD_ABI::adapters::detail::remote
-
-#include "synod/base/detail/restore_macros.inc"

@@ -2,8 +2,6 @@
 // Lease objects, and when their holders must be considered gone.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <algorithm>
 #include <array>
 #include <chrono>
@@ -16,7 +14,7 @@
 #include "synod/adapters/http/detail/encoding.hpp"
 #include "synod/adapters/kubernetes/detail/lease_watch.hpp"
 #include "synod/adapters/kubernetes/detail/objects.hpp"
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 
 namespace synod::inline SYNOD_ABI::adapters::detail::remote {
 
@@ -182,5 +180,3 @@ class lease_objects {
 };
 
 }  // namespace synod::inline SYNOD_ABI::adapters::detail::remote
-
-#include "synod/base/detail/restore_macros.inc"

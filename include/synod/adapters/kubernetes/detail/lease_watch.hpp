@@ -2,15 +2,13 @@
 // Tells a waiter, a holder or an observer when to read a Lease again.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <algorithm>
 #include <optional>
 #include <string>
 #include <utility>
 
 #include "synod/adapters/kubernetes/detail/event_stream.hpp"
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 
 namespace synod::inline SYNOD_ABI::adapters::detail::remote {
 
@@ -52,5 +50,3 @@ class lease_watch {
 };
 
 }  // namespace synod::inline SYNOD_ABI::adapters::detail::remote
-
-#include "synod/base/detail/restore_macros.inc"

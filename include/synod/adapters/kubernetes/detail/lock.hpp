@@ -2,8 +2,6 @@
 // A lock as client-go's leader election takes it.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <algorithm>
 #include <cstdint>
 #include <optional>
@@ -12,7 +10,7 @@
 
 #include "synod/adapters/http/detail/encoding.hpp"
 #include "synod/adapters/kubernetes/detail/lease_objects.hpp"
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 
 namespace synod::inline SYNOD_ABI::adapters::detail::remote {
 
@@ -169,5 +167,3 @@ class kubernetes_lock final : public claim {
 };
 
 }  // namespace synod::inline SYNOD_ABI::adapters::detail::remote
-
-#include "synod/base/detail/restore_macros.inc"

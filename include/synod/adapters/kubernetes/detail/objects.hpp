@@ -2,8 +2,6 @@
 // The settings and names of Kubernetes' API.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <algorithm>
 #include <cstdlib>
 #include <fstream>
@@ -12,8 +10,8 @@
 #include <string_view>
 
 #include "synod/adapters/http/detail/api.hpp"
-#include "synod/adapters/kubernetes/kubernetes_options.hpp"
-#include "synod/base/abi.hpp"
+#include "synod/adapters/kubernetes/detail/kubernetes_options.hpp"
+#include "synod/base/detail/abi.hpp"
 
 namespace synod::inline SYNOD_ABI::adapters::detail::remote {
 
@@ -61,5 +59,3 @@ inline std::string kubernetes_namespace(kubernetes_options const& options) {
 }
 
 }  // namespace synod::inline SYNOD_ABI::adapters::detail::remote
-
-#include "synod/base/detail/restore_macros.inc"

@@ -2,8 +2,6 @@
 // Locks, elections and the registry on Kubernetes.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <algorithm>
 #include <memory>
 #include <optional>
@@ -13,7 +11,7 @@
 #include "synod/adapters/kubernetes/detail/endpoint_slices.hpp"
 #include "synod/adapters/kubernetes/detail/lock.hpp"
 #include "synod/adapters/kubernetes/detail/slice_feed.hpp"
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/coordination/detail/follower_states.hpp"
 
 namespace synod::inline SYNOD_ABI::adapters::detail::remote {
@@ -96,5 +94,3 @@ class kubernetes_server final : public server_api {
 };
 
 }  // namespace synod::inline SYNOD_ABI::adapters::detail::remote
-
-#include "synod/base/detail/restore_macros.inc"

@@ -2,15 +2,13 @@
 // A copy of a Service's EndpointSlices, which one watch keeps current.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <algorithm>
 #include <string>
 #include <utility>
 #include <vector>
 
 #include "synod/adapters/kubernetes/detail/event_stream.hpp"
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 
 namespace synod::inline SYNOD_ABI::adapters::detail::remote {
 
@@ -95,5 +93,3 @@ class slice_feed {
 };
 
 }  // namespace synod::inline SYNOD_ABI::adapters::detail::remote
-
-#include "synod/base/detail/restore_macros.inc"

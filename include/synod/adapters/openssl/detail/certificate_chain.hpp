@@ -2,8 +2,6 @@
 // Checks this side's certificate chain as its peers will.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <openssl/ssl.h>
 #include <openssl/x509.h>
 #include <openssl/x509v3.h>
@@ -13,12 +11,13 @@
 #include <cstdint>
 #include <ctime>
 #include <limits>
+#include <map>
 #include <new>
 #include <string>
 #include <vector>
 
 #include "synod/adapters/openssl/detail/handles.hpp"
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 
 namespace synod::inline SYNOD_ABI::adapters::detail {
 
@@ -73,6 +72,22 @@ inline std::vector<certificate_ptr> authorities_of(SSL_CTX* context) {
     add(X509_OBJECT_get0_X509(sk_X509_OBJECT_value(trusted, i)));
 #endif
   return all;
+}
+
+/// The earliest expiry among the authorities that the file does not renew. One that is over two
+/// weeks past is ignored, since bundles keep old roots; 0 if all are.
+inline std::uint64_t next_authority_expiry(SSL_CTX* context) {
+  std::map<std::string, std::time_t> latest;  // by subject
+  for (certificate_ptr const& each : authorities_of(context)) {
+    std::time_t& end = latest[quoted_name(X509_get_subject_name(each.get()))];
+    end = std::max(end, to_time(X509_get0_notAfter(each.get())));
+  }
+  std::time_t const since = std::time(nullptr) - std::time_t{14} * 86'400;
+  std::time_t next = 0;
+  for (auto const& [subject, end] : latest) {
+    if (end >= since && (next == 0 || end < next)) next = end;
+  }
+  return static_cast<std::uint64_t>(next);
 }
 
 /// The earliest end of a certificate in the chain, or `limit`.
@@ -168,5 +183,3 @@ inline std::string chain_problem(SSL_CTX* context, bool is_node) {
 }
 
 }  // namespace synod::inline SYNOD_ABI::adapters::detail
-
-#include "synod/base/detail/restore_macros.inc"

@@ -2,8 +2,6 @@
 // The names by which a certificate can be listed among the administrators.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <openssl/x509v3.h>
 
 #include <cstddef>
@@ -11,7 +9,7 @@
 #include <vector>
 
 #include "synod/adapters/openssl/detail/certificate_chain.hpp"
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 
 namespace synod::inline SYNOD_ABI::adapters::detail {
 
@@ -41,5 +39,3 @@ inline std::vector<std::string> names_in(X509* certificate) {
 }
 
 }  // namespace synod::inline SYNOD_ABI::adapters::detail
-
-#include "synod/base/detail/restore_macros.inc"

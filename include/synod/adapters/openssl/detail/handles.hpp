@@ -2,8 +2,6 @@
 // Ownership of OpenSSL's objects, and its error queue.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <openssl/err.h>
 #include <openssl/x509.h>
 
@@ -11,7 +9,7 @@
 #include <memory>
 #include <string>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 
 namespace synod::inline SYNOD_ABI::adapters::detail {
 
@@ -37,5 +35,3 @@ inline std::string openssl_error() {
 }
 
 }  // namespace synod::inline SYNOD_ABI::adapters::detail
-
-#include "synod/base/detail/restore_macros.inc"

@@ -3,15 +3,13 @@
 // indented or damaged, which would drop an authority from a bundle.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <algorithm>
 #include <cstddef>
 #include <string>
 #include <string_view>
 #include <vector>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 
 namespace synod::inline SYNOD_ABI::adapters::detail {
 
@@ -77,5 +75,3 @@ inline std::string split_pem(std::string_view text, std::vector<pem_block>& bloc
 }
 
 }  // namespace synod::inline SYNOD_ABI::adapters::detail
-
-#include "synod/base/detail/restore_macros.inc"

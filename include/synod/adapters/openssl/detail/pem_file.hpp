@@ -2,8 +2,6 @@
 // Reads certificates and keys from PEM files.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <fcntl.h>
 #include <openssl/bio.h>
 #include <openssl/crypto.h>
@@ -22,7 +20,7 @@
 
 #include "synod/adapters/openssl/detail/handles.hpp"
 #include "synod/adapters/openssl/detail/pem_blocks.hpp"
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 
 namespace synod::inline SYNOD_ABI::adapters::detail {
 
@@ -135,5 +133,3 @@ class pem_file {
 };
 
 }  // namespace synod::inline SYNOD_ABI::adapters::detail
-
-#include "synod/base/detail/restore_macros.inc"

@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: BSL-1.0
-// Lets clients resume TLS sessions, also after a restart of the node (docs/tls.md).
+// Lets clients resume TLS sessions, also after a restart of the node (docs/security.md).
 #pragma once
-
-#include "synod/base/detail/suspend_macros.inc"
 
 #include <algorithm>
 #include <array>
@@ -16,7 +14,7 @@
 
 #include "synod/adapters/openssl/detail/certificate_chain.hpp"
 #include "synod/adapters/openssl/detail/handles.hpp"
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 
 namespace synod::inline SYNOD_ABI::adapters::detail {
 
@@ -109,5 +107,3 @@ inline void issue_tickets(SSL_CTX* context) {
 }
 
 }  // namespace synod::inline SYNOD_ABI::adapters::detail
-
-#include "synod/base/detail/restore_macros.inc"

@@ -2,15 +2,13 @@
 // A TLS context for other systems' protocols, without the rules for nodes.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <new>
 #include <string>
 #include <utility>
 
-#include "synod/adapters/backend_tls.hpp"
-#include "synod/adapters/openssl/certificates.hpp"
-#include "synod/base/abi.hpp"
+#include "synod/adapters/detail/backend_tls.hpp"
+#include "synod/adapters/openssl/detail/certificates.hpp"
+#include "synod/base/detail/abi.hpp"
 
 namespace synod::inline SYNOD_ABI::adapters::detail {
 
@@ -41,5 +39,3 @@ inline openssl_ptr<SSL_CTX, &SSL_CTX_free> standard_tls_context(backend_tls cons
 }
 
 }  // namespace synod::inline SYNOD_ABI::adapters::detail
-
-#include "synod/base/detail/restore_macros.inc"

@@ -2,8 +2,6 @@
 // Whom one side trusts now. Its streams share it, so that a reload reaches open connections.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <openssl/ssl.h>
 #include <openssl/x509v3.h>
 
@@ -18,7 +16,7 @@
 #include "synod/adapters/openssl/detail/certificate_chain.hpp"
 #include "synod/adapters/openssl/detail/certificate_names.hpp"
 #include "synod/adapters/openssl/detail/handles.hpp"
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 
 namespace synod::inline SYNOD_ABI::adapters::detail {
 
@@ -90,5 +88,3 @@ struct tls_trust {
 };
 
 }  // namespace synod::inline SYNOD_ABI::adapters::detail
-
-#include "synod/base/detail/restore_macros.inc"

@@ -2,8 +2,6 @@
 // The interfaces that the coordination handles use, on Redis.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <cstdint>
 #include <functional>
 #include <memory>
@@ -12,7 +10,7 @@
 
 #include "synod/adapters/redis/detail/claims.hpp"
 #include "synod/adapters/redis/detail/session.hpp"
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/coordination/detail/counter_backend.hpp"
 #include "synod/coordination/detail/lock_backend.hpp"
 #include "synod/coordination/detail/name_rule.hpp"
@@ -140,5 +138,3 @@ class redis_counters final : public coordination::detail::counter_backend {
 };
 
 }  // namespace synod::inline SYNOD_ABI::adapters::detail
-
-#include "synod/base/detail/restore_macros.inc"

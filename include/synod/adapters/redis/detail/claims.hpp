@@ -2,8 +2,6 @@
 // A client's leases and locks. Each new connection makes Redis agree with these tables.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <cstddef>
 #include <cstdint>
 #include <functional>
@@ -14,10 +12,9 @@
 #include <vector>
 
 #include "synod/adapters/redis/detail/session.hpp"
-#include "synod/base/abi.hpp"
-#include "synod/base/mutant.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/coordination/lock_calls.hpp"
-#include "synod/service/lease.hpp"
+#include "synod/service/detail/lease.hpp"
 
 namespace synod::inline SYNOD_ABI::adapters::detail {
 
@@ -207,7 +204,6 @@ class redis_claims {
     bool const is_gone = why == call_status::busy || why == call_status::lease_expired;
     // Without a connection, the next handshake withdraws the claim.
     if (is_gone || !session_.has_said_hello()) return then(why);
-    if (SYNOD_MUTANT(redis_waiter_never_withdraws, false, true)) return then(why);
     session_.send(redis_effect::none, {"release", id}, {synod::detail::no_timeout},
                   [](response const&) {});
     // The withdrawal has no timeout, so the caller waits for the request behind it.
@@ -245,7 +241,6 @@ class redis_claims {
   }
 
   void list_leases(redis_command& hello) const {
-    if (SYNOD_MUTANT(redis_never_reclaims, false, true)) return;
     for (auto const& [key, term] : leases_) {
       auto ids = claim_ids(key);
       std::erase_if(ids, [this](std::string const& id) { return claims_.at(id).is_released; });
@@ -272,5 +267,3 @@ class redis_claims {
 };
 
 }  // namespace synod::inline SYNOD_ABI::adapters::detail
-
-#include "synod/base/detail/restore_macros.inc"

@@ -3,8 +3,6 @@
 // hiredis's own blocks on name lookups and raises SIGPIPE.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <hiredis/hiredis.h>
 
 #include <array>
@@ -24,14 +22,14 @@
 #include <utility>
 #include <vector>
 
+#include "synod/adapters/redis/detail/redis_options.hpp"
 #include "synod/adapters/redis/detail/statuses.hpp"
-#include "synod/adapters/redis/redis_options.hpp"
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/runtime/asio/any_handler.hpp"
 #include "synod/runtime/asio/client_loop.hpp"
 #include "synod/runtime/asio/name_lookup.hpp"
 #include "synod/runtime/asio/tcp_connector.hpp"
-#include "synod/wire/peer_address.hpp"
+#include "synod/wire/detail/peer_address.hpp"
 
 namespace synod::inline SYNOD_ABI::adapters::detail {
 
@@ -258,5 +256,3 @@ class redis_connection : public std::enable_shared_from_this<redis_connection> {
 };
 
 }  // namespace synod::inline SYNOD_ABI::adapters::detail
-
-#include "synod/base/detail/restore_macros.inc"

@@ -2,11 +2,9 @@
 // The script that executes every operation of a `redis_client`.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <string_view>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 
 namespace synod::inline SYNOD_ABI::adapters::detail {
 
@@ -312,5 +310,3 @@ return response
 )lua";
 
 }  // namespace synod::inline SYNOD_ABI::adapters::detail
-
-#include "synod/base/detail/restore_macros.inc"

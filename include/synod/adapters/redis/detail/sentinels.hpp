@@ -2,8 +2,6 @@
 // Asks the Sentinels which server is the primary.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
@@ -17,7 +15,7 @@
 
 #include "synod/adapters/redis/detail/connection.hpp"
 #include "synod/adapters/redis/detail/statuses.hpp"
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 
 namespace synod::inline SYNOD_ABI::adapters::detail {
 
@@ -138,5 +136,3 @@ class redis_sentinels {
 };
 
 }  // namespace synod::inline SYNOD_ABI::adapters::detail
-
-#include "synod/base/detail/restore_macros.inc"

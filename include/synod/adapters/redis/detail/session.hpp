@@ -2,8 +2,6 @@
 // Runs the script's operations in order, across reconnections.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
@@ -16,17 +14,16 @@
 #include <string>
 #include <utility>
 
-#include "synod/adapters/random_bits.hpp"
+#include "synod/adapters/detail/random_bits.hpp"
 #include "synod/adapters/redis/detail/connection.hpp"
+#include "synod/adapters/redis/detail/redis_options.hpp"
 #include "synod/adapters/redis/detail/script.hpp"
 #include "synod/adapters/redis/detail/sentinels.hpp"
 #include "synod/adapters/redis/detail/statuses.hpp"
-#include "synod/adapters/redis/redis_options.hpp"
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/base/detail/backoff.hpp"
-#include "synod/base/mutant.hpp"
 #include "synod/runtime/asio/client_loop.hpp"
-#include "synod/service/operation.hpp"
+#include "synod/service/detail/operation.hpp"
 
 namespace synod::inline SYNOD_ABI::adapters::detail {
 
@@ -120,7 +117,7 @@ class redis_session {
   /// Reports it if a recovery would not outlast a lease with this TTL.
   bool is_too_long(duration ttl) {
     duration const longest = std::max<duration>(options.max_ttl, recovery_delay());
-    if (SYNOD_MUTANT(redis_ttl_is_unlimited, ttl <= longest, true)) return false;
+    if (ttl <= longest) return false;
     report(
         "a TTL of " + milliseconds_text(ttl) + " exceeds max_ttl (" + milliseconds_text(longest) +
         "), so the lock could get a second holder after a restart; raise max_ttl in all clients");
@@ -213,7 +210,7 @@ class redis_session {
                ", because the server may have lost locks that are still held (recovery_delay)");
     epoch_ = hello.number(2);
     bool const is_new = std::exchange(created_, hello.number(1)) != hello.number(1);
-    if (SYNOD_MUTANT(redis_resends_without_session, is_new, false)) fail_unresolvable();
+    if (is_new) fail_unresolvable();
     retry_delay_ = retry_pauses.first;
     last_sent_ = 0;
     is_ready_ = true;
@@ -241,7 +238,6 @@ class redis_session {
     for (char const* key : {"state", "index", "deadlines", "counters"})
       command.push_back(options.key_prefix + key);
     std::uint64_t const oldest = requests_.empty() ? 0 : requests_.begin()->first;
-    sequence += SYNOD_MUTANT(redis_resends_as_new, 0, generation_ << 32);
     command.insert(command.end(),
                    {id_, std::to_string(generation_), redis_id(sequence), redis_id(oldest)});
     command.insert(command.end(), arguments.begin(), arguments.end());
@@ -346,5 +342,3 @@ class redis_session {
 };
 
 }  // namespace synod::inline SYNOD_ABI::adapters::detail
-
-#include "synod/base/detail/restore_macros.inc"

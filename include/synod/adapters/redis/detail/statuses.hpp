@@ -2,14 +2,12 @@
 // What the responses and errors of Redis mean for a call.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <algorithm>
 #include <initializer_list>
 #include <string>
 #include <string_view>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/base/reply.hpp"
 
 namespace synod::inline SYNOD_ABI::adapters::detail {
@@ -68,5 +66,3 @@ inline call_status redis_script_status(std::string_view name) noexcept {
 }
 
 }  // namespace synod::inline SYNOD_ABI::adapters::detail
-
-#include "synod/base/detail/restore_macros.inc"

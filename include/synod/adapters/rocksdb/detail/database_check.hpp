@@ -2,8 +2,6 @@
 // Checks that a restart would find the files of an open database.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <fcntl.h>
 #include <rocksdb/db.h>
 #include <rocksdb/transaction_log.h>
@@ -19,7 +17,7 @@
 
 #include "synod/adapters/detail/directory_watch.hpp"
 #include "synod/adapters/rocksdb/detail/directory_guard.hpp"
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 
 namespace synod::inline SYNOD_ABI::adapters::detail {
 
@@ -88,5 +86,3 @@ class database_check {
 };
 
 }  // namespace synod::inline SYNOD_ABI::adapters::detail
-
-#include "synod/base/detail/restore_macros.inc"

@@ -4,8 +4,6 @@
 // files.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <fcntl.h>
 #include <rocksdb/io_status.h>
 #include <rocksdb/system_clock.h>
@@ -17,9 +15,8 @@
 #include <utility>
 
 #include "synod/adapters/detail/directory_watch.hpp"
-#include "synod/adapters/files/posix_files.hpp"
-#include "synod/base/abi.hpp"
-#include "synod/base/mutant.hpp"
+#include "synod/adapters/files/detail/posix_files.hpp"
+#include "synod/base/detail/abi.hpp"
 
 namespace synod::inline SYNOD_ABI::adapters::detail {
 
@@ -38,7 +35,6 @@ class directory_guard {
   /// Returns the status of `operation()`, or an I/O error that says what happened to the directory.
   template <class Operation>
   auto run(Operation const& operation) -> decltype(operation()) {
-    if (!enabled_) return operation();
     for (bool is_retry = false;; is_retry = true) {
       if (std::string const cause = await_directory(); !cause.empty())
         return ::rocksdb::IOStatus::IOError(cause);
@@ -65,9 +61,6 @@ class directory_guard {
   owned_descriptor directory_;
   std::shared_ptr<::rocksdb::SystemClock> clock_;
   std::atomic<bool> lost_{false};
-  bool enabled_ = SYNOD_MUTANT(rocksdb_cleans_a_replaced_directory, true, false);
 };
 
 }  // namespace synod::inline SYNOD_ABI::adapters::detail
-
-#include "synod/base/detail/restore_macros.inc"

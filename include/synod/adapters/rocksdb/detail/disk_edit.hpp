@@ -2,8 +2,6 @@
 // What one write changes on disk, as operations of a RocksDB batch.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <rocksdb/write_batch.h>
 
 #include <cstddef>
@@ -14,9 +12,9 @@
 #include <vector>
 
 #include "synod/adapters/rocksdb/detail/records.hpp"
-#include "synod/base/abi.hpp"
-#include "synod/base/contract.hpp"
-#include "synod/base/ids.hpp"
+#include "synod/base/detail/abi.hpp"
+#include "synod/base/detail/contract.hpp"
+#include "synod/base/detail/ids.hpp"
 #include "synod/consensus/log.hpp"
 
 namespace synod::inline SYNOD_ABI::adapters::detail {
@@ -106,5 +104,3 @@ class disk_edit {
 };
 
 }  // namespace synod::inline SYNOD_ABI::adapters::detail
-
-#include "synod/base/detail/restore_macros.inc"

@@ -3,8 +3,6 @@
 // outlast the recreation of a symbolic link, and must not return another log's data.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <rocksdb/env.h>
 #include <rocksdb/file_system.h>
 
@@ -16,7 +14,7 @@
 #include <vector>
 
 #include "synod/adapters/rocksdb/detail/directory_guard.hpp"
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 
 namespace synod::inline SYNOD_ABI::adapters::detail {
 
@@ -194,5 +192,3 @@ class guarded_environment final : public ::rocksdb::EnvWrapper {
 };
 
 }  // namespace synod::inline SYNOD_ABI::adapters::detail
-
-#include "synod/base/detail/restore_macros.inc"

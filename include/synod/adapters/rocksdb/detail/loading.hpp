@@ -4,8 +4,6 @@
 // state names the last of them. What was written is there as a whole, or it is refused.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <rocksdb/db.h>
 
 #include <cstddef>
@@ -21,11 +19,11 @@
 #include "synod/adapters/rocksdb/detail/disk_edit.hpp"
 #include "synod/adapters/rocksdb/detail/records.hpp"
 #include "synod/adapters/rocksdb/detail/replay/format_1.hpp"
-#include "synod/base/abi.hpp"
-#include "synod/base/array_queue.hpp"
+#include "synod/base/detail/abi.hpp"
+#include "synod/base/detail/array_queue.hpp"
+#include "synod/store/detail/newer_format.hpp"
+#include "synod/store/detail/snapshot_stream.hpp"
 #include "synod/store/log_table.hpp"
-#include "synod/store/newer_format.hpp"
-#include "synod/store/snapshot_stream.hpp"
 
 namespace synod::inline SYNOD_ABI::adapters::detail {
 
@@ -291,5 +289,3 @@ class loader {
 };
 
 }  // namespace synod::inline SYNOD_ABI::adapters::detail
-
-#include "synod/base/detail/restore_macros.inc"

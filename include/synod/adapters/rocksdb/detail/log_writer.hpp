@@ -3,8 +3,6 @@
 // together into the next batch (group commit).
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <rocksdb/convenience.h>
 #include <rocksdb/db.h>
 
@@ -25,11 +23,10 @@
 #include "synod/adapters/rocksdb/detail/database_check.hpp"
 #include "synod/adapters/rocksdb/detail/disk_edit.hpp"
 #include "synod/adapters/rocksdb/detail/guarded_environment.hpp"
-#include "synod/adapters/rocksdb/rocksdb_options.hpp"
-#include "synod/base/abi.hpp"
+#include "synod/adapters/rocksdb/detail/rocksdb_options.hpp"
 #include "synod/base/chrono.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/base/detail/or_else_abandon.hpp"
-#include "synod/base/mutant.hpp"
 
 namespace synod::inline SYNOD_ABI::adapters::detail {
 
@@ -143,8 +140,6 @@ class log_writer {
   std::uint64_t syncs() const noexcept { return syncs_.load(std::memory_order_relaxed); }
 
  private:
-  using clock_span = std::chrono::nanoseconds;
-
   struct finished_batch {
     ::rocksdb::WriteBatch batch;
     std::uint64_t sequence = 0;                 // the last write in it, or before it
@@ -162,7 +157,7 @@ class log_writer {
 
   // Under the mutex. The thread ends at its next check.
   void abandon() noexcept {
-    if (SYNOD_MUTANT(interrupted_edit_is_written, failed(), true)) return;
+    if (failed()) return;
     is_abandoned_ = true;
     failed_.store(true, std::memory_order_release);
   }
@@ -347,5 +342,3 @@ class log_writer {
 };
 
 }  // namespace synod::inline SYNOD_ABI::adapters::detail
-
-#include "synod/base/detail/restore_macros.inc"

@@ -3,15 +3,13 @@
 // newer ones through a std::unique_ptr.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <rocksdb/db.h>
 
 #include <memory>
 #include <string>
 
 #include "synod/adapters/rocksdb/detail/without_unwinding.hpp"
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 
 namespace synod::inline SYNOD_ABI::adapters::detail {
 
@@ -46,5 +44,3 @@ template <class DB>
 }
 
 }  // namespace synod::inline SYNOD_ABI::adapters::detail
-
-#include "synod/base/detail/restore_macros.inc"

@@ -2,8 +2,6 @@
 // From a path to a database that is sound, ours and locked, or an error with its text.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <fcntl.h>
 #include <rocksdb/cache.h>
 #include <rocksdb/db.h>
@@ -21,7 +19,7 @@
 
 #include "synod/adapters/detail/directory_watch.hpp"
 #include "synod/adapters/detail/private_directory.hpp"
-#include "synod/adapters/random_bits.hpp"
+#include "synod/adapters/detail/random_bits.hpp"
 #include "synod/adapters/rocksdb/detail/guarded_environment.hpp"
 #include "synod/adapters/rocksdb/detail/loading.hpp"
 #include "synod/adapters/rocksdb/detail/open_database.hpp"
@@ -29,13 +27,13 @@
 #include "synod/adapters/rocksdb/detail/quiet_logger.hpp"
 #include "synod/adapters/rocksdb/detail/record_type_check.hpp"
 #include "synod/adapters/rocksdb/detail/replay/migration.hpp"
+#include "synod/adapters/rocksdb/detail/rocksdb_options.hpp"
 #include "synod/adapters/rocksdb/detail/wal_check.hpp"
-#include "synod/adapters/rocksdb/rocksdb_options.hpp"
-#include "synod/base/abi.hpp"
-#include "synod/base/random.hpp"
+#include "synod/base/detail/abi.hpp"
+#include "synod/base/detail/random.hpp"
 #include "synod/base/result.hpp"
+#include "synod/store/detail/newer_format.hpp"
 #include "synod/store/log_table.hpp"
-#include "synod/store/newer_format.hpp"
 
 namespace synod::inline SYNOD_ABI::adapters::detail {
 
@@ -344,5 +342,3 @@ class opening {
 };
 
 }  // namespace synod::inline SYNOD_ABI::adapters::detail
-
-#include "synod/base/detail/restore_macros.inc"

@@ -3,8 +3,6 @@
 // directory's mode may not be ours to change, as on a mounted volume.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <fcntl.h>
 #include <rocksdb/env.h>
 #include <rocksdb/file_system.h>
@@ -15,7 +13,7 @@
 #include <string>
 #include <system_error>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 
 namespace synod::inline SYNOD_ABI::adapters::detail {
 
@@ -58,5 +56,3 @@ inline void restrict_database_files(std::string const& directory) {
 }
 
 }  // namespace synod::inline SYNOD_ABI::adapters::detail
-
-#include "synod/base/detail/restore_macros.inc"

@@ -3,8 +3,6 @@
 // name the file and the place that a status leaves out.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <rocksdb/env.h>
 
 #include <array>
@@ -14,7 +12,7 @@
 #include <mutex>
 #include <string>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 
 namespace synod::inline SYNOD_ABI::adapters::detail {
 
@@ -45,5 +43,3 @@ class quiet_logger final : public ::rocksdb::Logger {
 };
 
 }  // namespace synod::inline SYNOD_ABI::adapters::detail
-
-#include "synod/base/detail/restore_macros.inc"

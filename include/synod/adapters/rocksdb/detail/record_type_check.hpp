@@ -3,8 +3,6 @@
 // whose type has changed into one of those for recycled files. This adapter never recycles files.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <cstddef>
 #include <cstdint>
 #include <filesystem>
@@ -13,7 +11,7 @@
 #include <span>
 #include <vector>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/reflect/frame_bytes.hpp"
 
 namespace synod::inline SYNOD_ABI::adapters::detail {
@@ -43,5 +41,3 @@ inline std::optional<std::uint64_t> find_recycled_record_in(std::filesystem::pat
 }
 
 }  // namespace synod::inline SYNOD_ABI::adapters::detail
-
-#include "synod/base/detail/restore_macros.inc"

@@ -3,8 +3,6 @@
 // version and a checksum of their own. docs/log-stores.md has the format in words.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <rocksdb/slice.h>
 
 #include <array>
@@ -16,12 +14,12 @@
 #include <string_view>
 #include <vector>
 
-#include "synod/base/abi.hpp"
-#include "synod/base/ids.hpp"
+#include "synod/base/detail/abi.hpp"
+#include "synod/base/detail/ids.hpp"
 #include "synod/consensus/log.hpp"
-#include "synod/quorum/description.hpp"
+#include "synod/quorum/detail/description.hpp"
 #include "synod/quorum/membership.hpp"
-#include "synod/reflect/base_types.hpp"
+#include "synod/reflect/detail/base_types.hpp"
 #include "synod/reflect/frame.hpp"
 
 namespace synod::inline SYNOD_ABI::adapters::detail {
@@ -163,5 +161,3 @@ BOOST_HANA_ADAPT_STRUCT(synod::adapters::detail::meta_record, snapshot, at, who,
 BOOST_HANA_ADAPT_STRUCT(synod::adapters::detail::note_record, name, text);
 BOOST_HANA_ADAPT_STRUCT(synod::adapters::detail::piece_record, link, first, last, kind, who,
                         entries);
-
-#include "synod/base/detail/restore_macros.inc"

@@ -2,8 +2,6 @@
 // The snapshot of a log on RocksDB, the one that is coming in beside it, and where their bytes are.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <rocksdb/db.h>
 
 #include <algorithm>
@@ -20,12 +18,12 @@
 #include "synod/adapters/rocksdb/detail/disk_edit.hpp"
 #include "synod/adapters/rocksdb/detail/loading.hpp"
 #include "synod/adapters/rocksdb/detail/log_writer.hpp"
-#include "synod/base/abi.hpp"
-#include "synod/base/contract.hpp"
+#include "synod/base/detail/abi.hpp"
+#include "synod/base/detail/contract.hpp"
 #include "synod/base/result.hpp"
 #include "synod/consensus/log.hpp"
 #include "synod/reflect/frame.hpp"
-#include "synod/store/snapshot_stream.hpp"
+#include "synod/store/detail/snapshot_stream.hpp"
 
 namespace synod::inline SYNOD_ABI::adapters::detail {
 
@@ -200,5 +198,3 @@ class snapshot_shelf {
 };
 
 }  // namespace synod::inline SYNOD_ABI::adapters::detail
-
-#include "synod/base/detail/restore_macros.inc"

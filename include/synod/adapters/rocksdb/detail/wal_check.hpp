@@ -6,8 +6,6 @@
 // the last 32 KiB of a file, all that follows is dropped without a word. Two checks close that gap.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <rocksdb/wal_filter.h>
 #include <rocksdb/write_batch.h>
 
@@ -23,7 +21,7 @@
 
 #include "synod/adapters/rocksdb/detail/records.hpp"
 #include "synod/adapters/rocksdb/detail/replay/format_1.hpp"
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 
 namespace synod::inline SYNOD_ABI::adapters::detail {
 
@@ -110,5 +108,3 @@ inline state_in_wal highest_in_wal(std::filesystem::path const& directory, std::
 }
 
 }  // namespace synod::inline SYNOD_ABI::adapters::detail
-
-#include "synod/base/detail/restore_macros.inc"

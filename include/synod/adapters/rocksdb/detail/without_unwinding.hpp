@@ -3,15 +3,13 @@
 // can hang, keep a lock, or leave a half-opened database at work in the background.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <rocksdb/env.h>
 #include <rocksdb/status.h>
 
 #include <initializer_list>
 #include <thread>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 
 namespace synod::inline SYNOD_ABI::adapters::detail {
 
@@ -30,5 +28,3 @@ template <class Open>
 }
 
 }  // namespace synod::inline SYNOD_ABI::adapters::detail
-
-#include "synod/base/detail/restore_macros.inc"

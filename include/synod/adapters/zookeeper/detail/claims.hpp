@@ -2,8 +2,6 @@
 // Lock requests and registrations as ephemeral nodes, named as Curator names them.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <algorithm>
 #include <cstdint>
 #include <string>
@@ -13,7 +11,7 @@
 #include "synod/adapters/detail/lock_engine/contenders.hpp"
 #include "synod/adapters/zookeeper/detail/ensemble.hpp"
 #include "synod/adapters/zookeeper/detail/reader.hpp"
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 
 namespace synod::inline SYNOD_ABI::adapters::detail::remote {
 
@@ -211,5 +209,3 @@ class zookeeper_lock final : public zookeeper_node {
 };
 
 }  // namespace synod::inline SYNOD_ABI::adapters::detail::remote
-
-#include "synod/base/detail/restore_macros.inc"

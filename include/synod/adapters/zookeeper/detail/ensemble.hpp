@@ -2,8 +2,6 @@
 // A client's sessions, and requests that are repeated after a lost connection.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <algorithm>
 #include <bit>
 #include <cstdint>
@@ -16,8 +14,8 @@
 #include "synod/adapters/detail/lock_engine/contenders.hpp"
 #include "synod/adapters/detail/lock_engine/system.hpp"
 #include "synod/adapters/zookeeper/detail/session.hpp"
-#include "synod/base/abi.hpp"
-#include "synod/wire/peer_address.hpp"
+#include "synod/base/detail/abi.hpp"
+#include "synod/wire/detail/peer_address.hpp"
 
 namespace synod::inline SYNOD_ABI::adapters::detail::remote {
 
@@ -255,5 +253,3 @@ class zookeeper_ensemble {
 };
 
 }  // namespace synod::inline SYNOD_ABI::adapters::detail::remote
-
-#include "synod/base/detail/restore_macros.inc"

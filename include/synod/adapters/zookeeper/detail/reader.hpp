@@ -2,14 +2,12 @@
 // Reads that watch what they have read.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <string>
 #include <utility>
 #include <vector>
 
 #include "synod/adapters/zookeeper/detail/ensemble.hpp"
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 
 namespace synod::inline SYNOD_ABI::adapters::detail::remote {
 
@@ -55,5 +53,3 @@ class zookeeper_reader {
 };
 
 }  // namespace synod::inline SYNOD_ABI::adapters::detail::remote
-
-#include "synod/base/detail/restore_macros.inc"

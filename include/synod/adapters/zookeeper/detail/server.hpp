@@ -2,8 +2,6 @@
 // Locks, elections, counters and the registry on ZooKeeper.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <algorithm>
 #include <cstdint>
 #include <map>
@@ -14,7 +12,7 @@
 #include <vector>
 
 #include "synod/adapters/zookeeper/detail/claims.hpp"
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/coordination/detail/follower_states.hpp"
 #include "synod/coordination/detail/stored_instance.hpp"
 
@@ -213,5 +211,3 @@ class zookeeper_server final : public server_api {
 };
 
 }  // namespace synod::inline SYNOD_ABI::adapters::detail::remote
-
-#include "synod/base/detail/restore_macros.inc"

@@ -2,8 +2,6 @@
 // One ZooKeeper session. The C client's threads complete its requests and signal its watches.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 // Conan's package has no folder, and takes precedence over the system's. A program may have its own
 // zookeeper.h, so another header identifies the layout.
 #if __has_include(<zookeeper.jute.h>)
@@ -26,8 +24,8 @@
 #include <vector>
 
 #include "synod/adapters/detail/lock_engine/system.hpp"
-#include "synod/adapters/zookeeper/zookeeper_options.hpp"
-#include "synod/base/abi.hpp"
+#include "synod/adapters/zookeeper/detail/zookeeper_options.hpp"
+#include "synod/base/detail/abi.hpp"
 
 namespace synod::inline SYNOD_ABI::adapters::detail::remote {
 
@@ -297,5 +295,3 @@ class zookeeper_session {
 using zookeeper_session_ptr = std::shared_ptr<zookeeper_session>;
 
 }  // namespace synod::inline SYNOD_ABI::adapters::detail::remote
-
-#include "synod/base/detail/restore_macros.inc"

@@ -2,17 +2,15 @@
 // The requests in flight, by their tickets.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <cstddef>
 #include <cstdint>
 #include <optional>
 #include <utility>
 #include <vector>
 
-#include "synod/base/abi.hpp"
-#include "synod/base/array_queue.hpp"
-#include "synod/replica/answer.hpp"
+#include "synod/base/detail/abi.hpp"
+#include "synod/base/detail/array_queue.hpp"
+#include "synod/replica/detail/answer.hpp"
 #include "synod/runtime/calls/outstanding/slot_table.hpp"
 #include "synod/runtime/calls/parked_queries.hpp"
 
@@ -113,5 +111,3 @@ class attempt_table {
 };
 
 }  // namespace synod::inline SYNOD_ABI::runtime::outstanding
-
-#include "synod/base/detail/restore_macros.inc"

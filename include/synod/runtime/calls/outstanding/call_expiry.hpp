@@ -2,16 +2,14 @@
 // Gives up the calls that time out, would be too late, or are cancelled.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <utility>
 #include <vector>
 
-#include "synod/base/abi.hpp"
-#include "synod/base/time.hpp"
+#include "synod/base/detail/abi.hpp"
+#include "synod/base/detail/time.hpp"
 #include "synod/runtime/calls/outstanding/open_calls.hpp"
 
 namespace synod::inline SYNOD_ABI::runtime::outstanding {
@@ -127,5 +125,3 @@ class call_expiry {
 };
 
 }  // namespace synod::inline SYNOD_ABI::runtime::outstanding
-
-#include "synod/base/detail/restore_macros.inc"

@@ -2,14 +2,11 @@
 // Decides whether an answer ends its call or leads to another attempt.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <cstddef>
 
-#include "synod/base/abi.hpp"
-#include "synod/base/mutant.hpp"
-#include "synod/machine/session_commands.hpp"
-#include "synod/replica/answer.hpp"
+#include "synod/base/detail/abi.hpp"
+#include "synod/machine/detail/session_commands.hpp"
+#include "synod/replica/detail/answer.hpp"
 #include "synod/runtime/calls/outstanding/open_calls.hpp"
 
 namespace synod::inline SYNOD_ABI::runtime::outstanding {
@@ -45,7 +42,7 @@ class call_receiver {
     ++all.responses;
     if (one.what == slot_kind::query) {
       // An answer is no older than those to the queries before it.
-      if (SYNOD_MUTANT(answers_overtake, all.has_predecessor(which), false)) return;
+      if (all.has_predecessor(which)) return;
       return all.finish(which, call_status::done, what.response);
     }
     auto const decoded = machine::read_response(what.response);
@@ -75,7 +72,7 @@ class call_receiver {
  private:
   static void on_unknown(open_calls& all, std::size_t which) {
     slot& one = all.slots[which];
-    one.may_be_in_log = SYNOD_MUTANT(calls_forget_attempts, true, false);
+    one.may_be_in_log = true;
     bool const goes_once = one.what == slot_kind::command && !one.has_session() &&
                            one.call.how != delivery::entry_at_least_once;
     if (goes_once) return all.finish(which, call_status::unknown);
@@ -116,8 +113,7 @@ class call_receiver {
     bool const is_over_quota = decoded.status == machine::session_status::over_quota;
     bool const is_rejected = is_over_quota || decoded.status == machine::session_status::disk_full;
     // The rejection covers only this attempt. So does a denial: permissions can change.
-    if ((is_rejected || machine::detail::is_denial(decoded.response)) &&
-        SYNOD_MUTANT(rejections_forget_attempts, one.may_be_in_log, false)) {
+    if ((is_rejected || machine::detail::is_denial(decoded.response)) && one.may_be_in_log) {
       return all.give_up(which, call_status::unknown);
     }
     if (!all.sessions.on_response(one.session, decoded))
@@ -141,5 +137,3 @@ class call_receiver {
 };
 
 }  // namespace synod::inline SYNOD_ABI::runtime::outstanding
-
-#include "synod/base/detail/restore_macros.inc"

@@ -2,8 +2,6 @@
 // Builds the proposals and queries of `outstanding_calls`.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <cstddef>
 #include <cstdint>
 #include <optional>
@@ -11,11 +9,10 @@
 #include <utility>
 #include <vector>
 
-#include "synod/base/abi.hpp"
-#include "synod/base/array_queue.hpp"
-#include "synod/base/mutant.hpp"
+#include "synod/base/detail/abi.hpp"
+#include "synod/base/detail/array_queue.hpp"
 #include "synod/consensus/payload.hpp"
-#include "synod/machine/session_commands.hpp"
+#include "synod/machine/detail/session_commands.hpp"
 #include "synod/runtime/calls/outstanding/open_calls.hpp"
 
 namespace synod::inline SYNOD_ABI::runtime::outstanding {
@@ -289,7 +286,7 @@ class call_sender {
       slot const& one = all.slots[i];
       std::size_t const which = std::exchange(i, all.orders.previous(i));
       is_followed |= one.is_numbered;
-      if (!one.is_numbered && SYNOD_MUTANT(orders_let_pass, is_followed || one.is_overtaken, false))
+      if (!one.is_numbered && (is_followed || one.is_overtaken))
         all.finish(which, call_status::out_of_order);
     }
   }
@@ -302,5 +299,3 @@ class call_sender {
 };
 
 }  // namespace synod::inline SYNOD_ABI::runtime::outstanding
-
-#include "synod/base/detail/restore_macros.inc"

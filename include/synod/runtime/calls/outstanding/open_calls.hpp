@@ -2,17 +2,14 @@
 // The unfinished calls of `outstanding_calls`, and the steps that move one between its tables.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <cstddef>
 #include <cstdint>
 #include <optional>
 #include <span>
 #include <utility>
 
-#include "synod/base/abi.hpp"
-#include "synod/base/mutant.hpp"
-#include "synod/machine/session_commands.hpp"
+#include "synod/base/detail/abi.hpp"
+#include "synod/machine/detail/session_commands.hpp"
 #include "synod/runtime/calls/call_orders.hpp"
 #include "synod/runtime/calls/outstanding/attempt_table.hpp"
 #include "synod/runtime/calls/outstanding/send_pacing.hpp"
@@ -79,7 +76,7 @@ class open_calls {
     attempts.open(which, one, offset);
     one.is_counted = one.is_call() && !one.is_urgent;
     if (one.is_counted) one.attempt = pacing.window_of(one).on_sent(sent_at);
-    if (order* const in = orders.of(which)) in->under_way += SYNOD_MUTANT(rounds_overlap, 1u, 0u);
+    if (order* const in = orders.of(which)) in->under_way += 1u;
   }
   void note_answered(std::size_t which) {
     slot& one = slots[which];
@@ -87,7 +84,7 @@ class open_calls {
     if (std::exchange(one.is_counted, false)) pacing.window_of(one).on_landed();
     order* const in = orders.of(which);
     if (in == nullptr) return;
-    in->under_way -= SYNOD_MUTANT(rounds_overlap, 1u, 0u);
+    in->under_way -= 1u;
     orders.offer(*in);
   }
   void retry(std::size_t which) {
@@ -100,8 +97,7 @@ class open_calls {
     attempts.trim(slots, park_below, [this](std::size_t which) {
       if (std::exchange(slots[which].is_counted, false)) pacing.queries.on_landed();
       // The earlier query may need another round, which starts only after this one ends.
-      if (SYNOD_MUTANT(held_query_blocks_its_order, has_predecessor(which), false))
-        attempts.cancel(slots[which]);
+      if (has_predecessor(which)) attempts.cancel(slots[which]);
     });
   }
 
@@ -120,9 +116,7 @@ class open_calls {
   bool give_session(slot& one) { return give_session(one, one.command()); }
   /// The entry that opens another one; nothing where one is being opened, or there are enough.
   std::optional<std::size_t> open_session(bool is_urgent = false) {
-    auto const which = sessions.begin_opening(
-        is_urgent,
-        SYNOD_MUTANT(renewals_open_one_session, is_urgent, false) ? queues.renewals.size() : 1);
+    auto const which = sessions.begin_opening(is_urgent, is_urgent ? queues.renewals.size() : 1);
     if (!which) return std::nullopt;
     std::size_t const added =
         session_entry(slot_kind::open_session, *which, machine::session_open{session_timeout});
@@ -158,7 +152,7 @@ class open_calls {
     std::size_t next = in != nullptr && slots[which].may_be_executed() ? orders.next(which) : none;
     give_up_one(which, reason);
     // Sent again without it, those behind it might come before a late copy.
-    while (next != none && SYNOD_MUTANT(orders_leave_late_copies, true, false)) {
+    while (next != none) {
       slot const& behind = slots[next];
       if (!behind.is_numbered && !in->has_lost_session) return;
       std::size_t const follower = std::exchange(next, orders.next(next));
@@ -192,5 +186,3 @@ class open_calls {
 };
 
 }  // namespace synod::inline SYNOD_ABI::runtime::outstanding
-
-#include "synod/base/detail/restore_macros.inc"

@@ -2,16 +2,14 @@
 // How much may be in flight, and when sending resumes after a refusal.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <algorithm>
 #include <cstdint>
 #include <utility>
 
-#include "synod/base/abi.hpp"
-#include "synod/base/random.hpp"
-#include "synod/base/time.hpp"
-#include "synod/replica/answer.hpp"
+#include "synod/base/detail/abi.hpp"
+#include "synod/base/detail/random.hpp"
+#include "synod/base/detail/time.hpp"
+#include "synod/replica/detail/answer.hpp"
 #include "synod/runtime/calls/outstanding/slot_table.hpp"
 #include "synod/runtime/calls/send_window.hpp"
 
@@ -81,5 +79,3 @@ class send_pacing {
 };
 
 }  // namespace synod::inline SYNOD_ABI::runtime::outstanding
-
-#include "synod/base/detail/restore_macros.inc"

@@ -2,14 +2,12 @@
 // The requests that wait to be sent, other than those of an order.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <cstddef>
 #include <initializer_list>
 
-#include "synod/base/abi.hpp"
-#include "synod/base/array_queue.hpp"
-#include "synod/base/byte_queue.hpp"
+#include "synod/base/detail/abi.hpp"
+#include "synod/base/detail/array_queue.hpp"
+#include "synod/base/detail/byte_queue.hpp"
 #include "synod/runtime/calls/outstanding/slot_table.hpp"
 
 namespace synod::inline SYNOD_ABI::runtime::outstanding {
@@ -47,5 +45,3 @@ struct send_queues {
 };
 
 }  // namespace synod::inline SYNOD_ABI::runtime::outstanding
-
-#include "synod/base/detail/restore_macros.inc"

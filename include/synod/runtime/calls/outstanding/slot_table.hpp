@@ -2,17 +2,15 @@
 // The requests of `outstanding_calls` that are sent until they have a response.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <cstddef>
 #include <cstdint>
 #include <span>
 #include <vector>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/runtime/calls/call_orders.hpp"
 #include "synod/runtime/calls/send_window.hpp"
-#include "synod/service/outstanding_call.hpp"
+#include "synod/service/detail/outstanding_call.hpp"
 
 namespace synod::inline SYNOD_ABI::runtime::outstanding {
 
@@ -107,5 +105,3 @@ class slot_table {
 };
 
 }  // namespace synod::inline SYNOD_ABI::runtime::outstanding
-
-#include "synod/base/detail/restore_macros.inc"

@@ -2,8 +2,6 @@
 // The contents of a sharded service's backup, as the entries of an ordinary backup file.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
@@ -12,10 +10,10 @@
 #include <utility>
 #include <vector>
 
-#include "synod/base/abi.hpp"
-#include "synod/machine/agreed_version.hpp"
+#include "synod/base/detail/abi.hpp"
+#include "synod/machine/detail/agreed_version.hpp"
 #include "synod/machine/detail/append.hpp"
-#include "synod/reflect/open_struct.hpp"
+#include "synod/reflect/detail/open_struct.hpp"
 #include "synod/runtime/shard/base/ids.hpp"
 #include "synod/runtime/shard/base/machine_program.hpp"
 #include "synod/store/detail/backup_format.hpp"
@@ -141,5 +139,3 @@ class backup_record_reader {
 };
 
 }  // namespace synod::inline SYNOD_ABI::runtime::sharding
-
-#include "synod/base/detail/restore_macros.inc"

@@ -2,8 +2,6 @@
 // Copies the states of all shards out of a service, or into it.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
@@ -14,7 +12,7 @@
 #include <utility>
 #include <vector>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/runtime/shard/backup/backup_records.hpp"
 #include "synod/runtime/shard/calls/gather.hpp"
 #include "synod/runtime/shard/calls/shard_limits.hpp"
@@ -259,5 +257,3 @@ class image_transfer {
 };
 
 }  // namespace synod::inline SYNOD_ABI::runtime::sharding
-
-#include "synod/base/detail/restore_macros.inc"

@@ -10,9 +10,9 @@
 #include <type_traits>
 #include <utility>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/base/detail/hook_probe.hpp"
-#include "synod/service/transaction_types.hpp"
+#include "synod/service/detail/transaction_types.hpp"
 
 namespace synod::inline SYNOD_ABI::runtime::sharding {
 

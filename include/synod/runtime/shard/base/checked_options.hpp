@@ -2,19 +2,17 @@
 // Validates the options of a sharded node.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <algorithm>
 #include <cstdint>
 #include <optional>
 #include <string>
 #include <vector>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/runtime/node/checked_options.hpp"
 #include "synod/runtime/shard/base/node_list.hpp"
 #include "synod/runtime/shard/base/placement.hpp"
-#include "synod/service/sharded_options.hpp"
+#include "synod/service/detail/sharded_options.hpp"
 
 namespace synod::inline SYNOD_ABI::runtime::sharding {
 
@@ -76,5 +74,3 @@ inline node_addresses check_options(sharded_options const& o) {
 }
 
 }  // namespace synod::inline SYNOD_ABI::runtime::sharding
-
-#include "synod/base/detail/restore_macros.inc"

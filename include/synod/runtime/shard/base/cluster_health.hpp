@@ -2,14 +2,12 @@
 // Which nodes and shards are down, as one node sees it, and what that means for the moves.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <algorithm>
 #include <cstddef>
 #include <string>
 #include <vector>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/runtime/shard/base/shard_map.hpp"
 
 namespace synod::inline SYNOD_ABI::runtime::sharding {
@@ -73,5 +71,3 @@ struct cluster_health {
 };
 
 }  // namespace synod::inline SYNOD_ABI::runtime::sharding
-
-#include "synod/base/detail/restore_macros.inc"

@@ -2,8 +2,6 @@
 // Runs slow jobs on states as they were at one moment, while the node goes on changing them.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <cstddef>
 #include <functional>
 #include <memory>
@@ -11,7 +9,7 @@
 #include <utility>
 #include <vector>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 
 namespace synod::inline SYNOD_ABI::runtime::sharding {
 
@@ -84,5 +82,3 @@ class frozen_states {
 };
 
 }  // namespace synod::inline SYNOD_ABI::runtime::sharding
-
-#include "synod/base/detail/restore_macros.inc"

@@ -2,8 +2,6 @@
 // The state machine of one group, without its type.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <array>
 #include <functional>
 #include <memory>
@@ -11,16 +9,17 @@
 #include <span>
 #include <vector>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/base/result.hpp"
-#include "synod/machine/agreed_version.hpp"
-#include "synod/machine/context.hpp"
+#include "synod/machine/detail/agreed_version.hpp"
 #include "synod/machine/detail/call_kind.hpp"
-#include "synod/machine/era.hpp"
-#include "synod/machine/limit_visitor.hpp"
-#include "synod/reflect/chunk_writer.hpp"
+#include "synod/machine/detail/context.hpp"
+#include "synod/machine/detail/era.hpp"
+#include "synod/machine/detail/limit_visitor.hpp"
+#include "synod/reflect/detail/chunk_writer.hpp"
+#include "synod/reflect/detail/memory_overhead.hpp"
 #include "synod/runtime/shard/base/ids.hpp"
-#include "synod/service/transaction_types.hpp"
+#include "synod/service/detail/transaction_types.hpp"
 
 namespace synod::inline SYNOD_ABI::runtime {
 class any_machine;
@@ -33,7 +32,7 @@ inline constexpr std::array limits_query{std::byte{0xff}};
 /// The node of any group's leader responds with true, its ID and its `machine_versions`.
 inline constexpr std::array leader_query{std::byte{0xfe}};
 
-/// The members mean what they do in machine/state_machine.hpp.
+/// The members mean what they do in machine/detail/state_machine.hpp.
 class group_state {
  public:
   virtual ~group_state() = default;
@@ -54,7 +53,7 @@ class group_state {
     to.copy(all);
   }
   /// See `memory_overhead`.
-  virtual std::uint64_t overhead() const noexcept { return 0; }
+  virtual std::uint64_t overhead(detail::overhead_count&) const noexcept { return 0; }
   virtual bool saves_within(std::uint64_t budget) const noexcept = 0;
   /// Whether `copy` is cheap, and another thread may use the copy.
   virtual bool can_freeze() const noexcept = 0;
@@ -64,7 +63,7 @@ class group_state {
   virtual std::size_t call_kind(byte_view command) const noexcept {
     return detail::kind_of_bytes(command);
   }
-  virtual bool allowed_when_full(byte_view /*command*/) const { return true; }
+  virtual bool allowed_when_full(byte_view /*command*/, bool /*has_reserve*/) const { return true; }
   /// Whether the divergence alarm lets this command or query pass.
   virtual bool serves_under_alarm(byte_view /*request*/) const { return true; }
 
@@ -94,5 +93,3 @@ using state_factory =
     std::function<std::unique_ptr<group_state>(group_id shard, std::uint32_t shards)>;
 
 }  // namespace synod::inline SYNOD_ABI::runtime::sharding
-
-#include "synod/base/detail/restore_macros.inc"

@@ -2,14 +2,12 @@
 // The names of groups and replicas.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <cstddef>
 #include <cstdint>
 #include <span>
 
-#include "synod/base/abi.hpp"
-#include "synod/base/ids.hpp"
+#include "synod/base/detail/abi.hpp"
+#include "synod/base/detail/ids.hpp"
 #include "synod/quorum/membership.hpp"
 
 namespace synod::inline SYNOD_ABI::runtime::sharding {
@@ -49,5 +47,3 @@ bool has_quorum(membership const& who, auto const& is_up) {
 }
 
 }  // namespace synod::inline SYNOD_ABI::runtime::sharding
-
-#include "synod/base/detail/restore_macros.inc"

@@ -2,8 +2,6 @@
 // What a program knows of the state machine of a sharded service.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
@@ -11,8 +9,8 @@
 #include <utility>
 #include <vector>
 
-#include "synod/base/abi.hpp"
-#include "synod/machine/agreed_version.hpp"
+#include "synod/base/detail/abi.hpp"
+#include "synod/machine/detail/agreed_version.hpp"
 #include "synod/machine/typed_machine.hpp"
 #include "synod/reflect/fingerprint.hpp"
 
@@ -28,6 +26,22 @@ inline bool extends(machine_versions const& newer, machine_versions const& older
                                                       return own.agrees_with(old) &&
                                                              own.covers(old);
                                                     });
+}
+
+/// Whether `own` has all names of `other`, which it `extends`.
+inline bool records(machine_versions const& own, machine_versions const& other) noexcept {
+  return std::equal(other.begin(), other.end(), own.begin(),
+                    [](auto const& theirs, auto const& mine) { return mine.records(theirs); });
+}
+
+/// Whether a state that one has stored may mean something else to the other.
+inline bool needs_conversion(machine_versions const& a, machine_versions const& b) noexcept {
+  for (std::size_t n = 0; n < std::min(a.size(), b.size()); ++n) {
+    if (a[n].rules != b[n].rules ||
+        detail::structs_differ(detail::schema_of(a[n]).child(), detail::schema_of(b[n]).child()))
+      return true;
+  }
+  return false;
 }
 
 /// Where `own` does not extend `other`, after a colon; empty if that is not in their types.
@@ -62,6 +76,7 @@ struct machine_program {
   bool has_schemas() const noexcept {
     return !versions.empty() && detail::schema_of(versions.front());
   }
+  bool has_names() const noexcept { return !versions.empty() && versions.front().has_names(); }
   bool lacks_hooks_of(machine_program const& other) const noexcept {
     return std::ranges::any_of(other.transactional, [this](detail::call_number number) {
       struct_layout const* const own = find_call(versions, number);
@@ -86,6 +101,7 @@ struct local_program : machine_program {
   /// The same source under protocol 8 (replay/first_signature.hpp). Clients present its signature.
   machine_program released;
   detail::program_types types;
+  bool uses_dates = false;
 };
 
 /// What a node asks the shards that it leads to log.
@@ -94,8 +110,11 @@ struct version_goal {
   machine_versions offered;   ///< the same, but with the calls retired that some node has retired
   bool has_met_all = false;   ///< otherwise a further node may have retired further calls
   bool is_original = true;    ///< both are what the service was created with
+
+  /// Whether no node can be of a release before the `evolution_version`.
+  bool has_left_old_releases() const noexcept {
+    return !required.empty() && required.front().has_names();
+  }
 };
 
 }  // namespace synod::inline SYNOD_ABI::runtime::sharding
-
-#include "synod/base/detail/restore_macros.inc"

@@ -2,8 +2,6 @@
 // Parses "1=10.0.0.1:7379/zone=a/weight=2,2=...".
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <algorithm>
 #include <charconv>
 #include <optional>
@@ -12,10 +10,10 @@
 #include <utility>
 #include <vector>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/runtime/shard/base/shard_map.hpp"
 #include "synod/service/detail/service_error.hpp"
-#include "synod/wire/peer_address.hpp"
+#include "synod/wire/detail/peer_address.hpp"
 
 namespace synod::inline SYNOD_ABI::runtime::sharding {
 
@@ -113,5 +111,3 @@ inline std::vector<std::string> disagreements(std::vector<map_node> const& peers
 }
 
 }  // namespace synod::inline SYNOD_ABI::runtime::sharding
-
-#include "synod/base/detail/restore_macros.inc"

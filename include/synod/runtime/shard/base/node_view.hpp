@@ -2,8 +2,6 @@
 // What any node can tell a client, even without a majority.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <algorithm>
 #include <array>
 #include <cstddef>
@@ -12,9 +10,10 @@
 #include <utility>
 #include <vector>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/runtime/shard/base/cluster_health.hpp"
 #include "synod/runtime/shard/base/machine_program.hpp"
+#include "synod/service/detail/upgrade_status.hpp"
 
 namespace synod::inline SYNOD_ABI::runtime::sharding {
 
@@ -24,6 +23,15 @@ inline constexpr std::array node_view_query{std::byte{0xfd}};
 /// Begins a query that gives a `restore_notice` to the leader of the metadata group. Only for
 /// administrators, from `one_history_version` on.
 inline constexpr std::byte restore_query{0xfc};
+
+/// For the leader of the metadata group. Only for administrators, from `evolution_version` on.
+inline constexpr std::array finalize_query{std::byte{0xfb}};
+
+/// The state machine that a service was created with.
+struct original_machine {
+  machine_versions versions{};
+  bool is_left = false;  ///< the shards are to log another version
+};
 
 struct node_view {
   bool has_value = true;
@@ -42,11 +50,12 @@ struct node_view {
 
   std::string shortage{};                                      ///< see `shortage_text`
   std::vector<std::pair<node_id, std::uint32_t>> protocols{};  ///< of the connected nodes
+  // From `evolution_version` on:
+  upgrade_status upgrade{};
+  original_machine original{};
 
   /// For the header of a backup.
   std::uint64_t best_id() const noexcept { return cluster_id != 0 ? cluster_id : origin; }
 };
 
 }  // namespace synod::inline SYNOD_ABI::runtime::sharding
-
-#include "synod/base/detail/restore_macros.inc"

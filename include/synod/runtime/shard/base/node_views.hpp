@@ -2,14 +2,12 @@
 // What the background tasks of a node see of its replicas.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <optional>
 #include <span>
 #include <vector>
 
-#include "synod/base/abi.hpp"
-#include "synod/consensus/log_protocol.hpp"
+#include "synod/base/detail/abi.hpp"
+#include "synod/consensus/detail/log_protocol.hpp"
 #include "synod/quorum/membership.hpp"
 #include "synod/runtime/shard/base/group_state.hpp"
 
@@ -59,5 +57,3 @@ class group_observer {
 };
 
 }  // namespace synod::inline SYNOD_ABI::runtime::sharding
-
-#include "synod/base/detail/restore_macros.inc"

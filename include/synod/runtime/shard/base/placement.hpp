@@ -2,15 +2,13 @@
 // Where replicas and leaders belong. Nodes compute this independently, so it must never change.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <cstdint>
 #include <optional>
 #include <string>
 #include <utility>
 #include <vector>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/base/reply.hpp"
 #include "synod/ring/hash_ring.hpp"
 #include "synod/runtime/shard/base/shard_map.hpp"
@@ -93,5 +91,3 @@ inline maybe_error initial_map(std::vector<map_node> nodes, std::uint32_t shards
 }
 
 }  // namespace synod::inline SYNOD_ABI::runtime::sharding
-
-#include "synod/base/detail/restore_macros.inc"

@@ -2,8 +2,6 @@
 // Calls to any group of a sharded service, as bytes.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <cstddef>
 #include <cstdint>
 #include <functional>
@@ -12,10 +10,10 @@
 #include <utility>
 #include <vector>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/runtime/shard/base/ids.hpp"
-#include "synod/service/operation.hpp"
-#include "synod/service/outstanding_call.hpp"
+#include "synod/service/detail/operation.hpp"
+#include "synod/service/detail/outstanding_call.hpp"
 
 namespace synod::inline SYNOD_ABI::runtime::sharding {
 
@@ -89,5 +87,3 @@ class shard_calls {
 };
 
 }  // namespace synod::inline SYNOD_ABI::runtime::sharding
-
-#include "synod/base/detail/restore_macros.inc"

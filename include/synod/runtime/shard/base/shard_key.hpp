@@ -5,8 +5,8 @@
 #include <cstdint>
 #include <string_view>
 
-#include "synod/base/abi.hpp"
-#include "synod/hash/xxh3.hpp"
+#include "synod/base/detail/abi.hpp"
+#include "synod/hash/detail/xxh3.hpp"
 #include "synod/runtime/shard/base/ids.hpp"
 
 namespace synod::inline SYNOD_ABI::runtime::sharding {

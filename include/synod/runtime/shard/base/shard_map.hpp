@@ -2,8 +2,6 @@
 // The nodes of a sharded service, and the replicas that each holds.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
@@ -13,7 +11,7 @@
 #include <utility>
 #include <vector>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/base/result.hpp"
 #include "synod/reflect/decode.hpp"
 #include "synod/reflect/encode.hpp"
@@ -240,5 +238,3 @@ inline result<shard_map> decode_map(byte_view bytes) {
 }
 
 }  // namespace synod::inline SYNOD_ABI::runtime::sharding
-
-#include "synod/base/detail/restore_macros.inc"

@@ -2,8 +2,6 @@
 // The requests and responses of a data shard. They are stored in logs.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <algorithm>
 #include <array>
 #include <compare>
@@ -18,16 +16,16 @@
 #include <variant>
 #include <vector>
 
-#include "synod/base/abi.hpp"
 #include "synod/base/compiler.hpp"
-#include "synod/base/random.hpp"
+#include "synod/base/detail/abi.hpp"
+#include "synod/base/detail/random.hpp"
 #include "synod/base/reply.hpp"
 #include "synod/machine/detail/append.hpp"
-#include "synod/machine/respond.hpp"
+#include "synod/machine/detail/respond.hpp"
 #include "synod/machine/typed_machine.hpp"
-#include "synod/reflect/time_types.hpp"
+#include "synod/reflect/detail/time_types.hpp"
 #include "synod/runtime/shard/base/ids.hpp"
-#include "synod/service/transaction_types.hpp"
+#include "synod/service/detail/transaction_types.hpp"
 
 namespace synod::inline SYNOD_ABI::runtime::sharding {
 
@@ -278,6 +276,7 @@ struct step_response {
   step_verdict verdict = step_verdict::ok;
   std::uint8_t status = 0;  ///< the `call_status` of a rejection
   std::uint64_t epoch = 0;
+  /// If an operation has rejected the step, there may be empty ones up to and including its own.
   responses results{};
 };
 inline step_response rejected_step(call_status why) {
@@ -316,5 +315,3 @@ inline step_response step_response_in(call_status status, byte_view response) {
 }
 
 }  // namespace synod::inline SYNOD_ABI::runtime::sharding
-
-#include "synod/base/detail/restore_macros.inc"

@@ -4,12 +4,12 @@
 
 #include <utility>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/runtime/shard/base/cluster_health.hpp"
 #include "synod/runtime/shard/base/node_view.hpp"
 #include "synod/runtime/shard/base/shard_calls.hpp"
 #include "synod/runtime/shard/map/metadata_calls.hpp"
-#include "synod/service/cluster_status.hpp"
+#include "synod/service/detail/cluster_status.hpp"
 
 namespace synod::inline SYNOD_ABI::runtime::sharding::metadata {
 
@@ -68,7 +68,11 @@ class admin_request {
     ask_bytes({node_view_query.begin(), node_view_query.end()},
               [then](call_status status, byte_view bytes) {
                 if (status != call_status::done) return then(status);
-                auto seen = synod::decode_prefix<node_view>(bytes);
+                // Zeros stand for the members that an older node lacks.
+                std::vector<std::byte> padded(bytes.begin(), bytes.end());
+                padded.resize(padded.size() + encoded_size(upgrade_status{}) +
+                              encoded_size(original_machine{}));
+                auto seen = synod::decode_prefix<node_view>(padded);
                 seen ? then(std::move(seen->first)) : then(call_status::answer_unreadable);
               });
   }

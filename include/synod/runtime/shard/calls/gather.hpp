@@ -2,15 +2,13 @@
 // Steps of operations that involve many shards.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <cstddef>
 #include <memory>
 #include <source_location>
 #include <utility>
 #include <vector>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/runtime/shard/transactions/transaction_runner.hpp"
 
 namespace synod::inline SYNOD_ABI::runtime::sharding {
@@ -81,7 +79,7 @@ inline void run_everywhere(transaction_runner const& runner, participant const& 
 template <class T>
 reply<T> response_in(byte_view response) {
   if (call_status const why = detail::status_in(response); why != call_status::done) return why;
-  auto value = detail::decode_any_form<T>(response.subspan(1));
+  auto value = detail::decode_response<T>(response);
   if (!value) return call_status::answer_unreadable;
   return *std::move(value);
 }
@@ -104,5 +102,3 @@ detail::completion<responses> decode_each(detail::completion<std::vector<T>> the
 }
 
 }  // namespace synod::inline SYNOD_ABI::runtime::sharding
-
-#include "synod/base/detail/restore_macros.inc"

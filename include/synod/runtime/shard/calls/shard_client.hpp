@@ -5,8 +5,6 @@
 // when it first needs it. Until then, or if that node is out of reach, a connected node relays.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <algorithm>
 #include <cstdint>
 #include <map>
@@ -17,9 +15,10 @@
 #include <utility>
 #include <variant>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/runtime/node/checked_options.hpp"
 #include "synod/runtime/node/remote_client.hpp"
+#include "synod/runtime/shard/calls/described_requests.hpp"
 #include "synod/runtime/shard/calls/shard_router.hpp"
 #include "synod/runtime/shard/protocol/mesh_link.hpp"
 
@@ -99,7 +98,9 @@ class shard_client final : public runtime::remote_client, private router_links {
   }
   bool send_call(node_id hop, call_record const& record) override {
     auto const found = connected_.find(hop);
-    return found != connected_.end() && link_to(found->second).send_call(record);
+    return found != connected_.end() &&
+           send_described(link_to(found->second), record, schemas_of(found->second.server),
+                          [this](call_record const& own) { router_->on_response(own); });
   }
   void on_miss() override { fetch_map(); }
   void on_unavailable(group_id group) override { log_.report_unavailable(group); }
@@ -125,7 +126,9 @@ class shard_client final : public runtime::remote_client, private router_links {
     rejection found{"it rejects this client: " + refusal_text(why)};
     if (why.why == adapters::hello_refusal::stops) found.status = call_status::too_many_clients;
     if (why.why == adapters::hello_refusal::another_machine)
-      found.status = call_status::not_understood;
+      return rejection::for_good(found.text, call_status::not_understood);
+    if (why.found.starts_with(another_cluster_text))
+      return rejection::for_good(found.text, call_status::permission_denied);
     return found;
   }
   void on_lost(node_id server, std::optional<call_status> status) override {
@@ -133,7 +136,7 @@ class shard_client final : public runtime::remote_client, private router_links {
     if (auto const gone = node_at(server); gone != connected_.end())
       router_->on_disconnect(connected_.extract(gone).key());
     if (!connected_.empty()) return fetch_map();
-    router_->set_rejection(status);
+    router_->set_rejection(denial() ? denial() : status, denial().has_value());
     for (std::uint64_t key = 1; key <= servers(); ++key) {
       if (key != server.value) links_.dial_later({key});
     }
@@ -143,7 +146,7 @@ class shard_client final : public runtime::remote_client, private router_links {
                                        byte_view body) override {
     if (link.established == node_id{} && mesh_link::of(&link)->hello.is_sharded()) {
       if (kind != frame_kind::ready) return unexpected_frame;
-      if (check_schemas(link, body, call_status::not_understood)) establish(server, link);
+      if (check_schemas(link, body)) establish(server, link);
       return std::nullopt;
     }
     if (link.established == node_id{})
@@ -225,5 +228,3 @@ class shard_client final : public runtime::remote_client, private router_links {
 };
 
 }  // namespace synod::inline SYNOD_ABI::runtime::sharding
-
-#include "synod/base/detail/restore_macros.inc"

@@ -2,8 +2,6 @@
 // Reads and changes the limits of all groups.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
@@ -13,11 +11,10 @@
 #include <utility>
 #include <vector>
 
-#include "synod/base/abi.hpp"
-#include "synod/base/mutant.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/runtime/shard/base/group_state.hpp"
 #include "synod/runtime/shard/calls/gather.hpp"
-#include "synod/service/limits.hpp"
+#include "synod/service/detail/limits.hpp"
 
 namespace synod::inline SYNOD_ABI::runtime::sharding {
 
@@ -122,9 +119,7 @@ class shard_limits {
         by_);
     if (!outcomes) return outcomes.status();
     bool const is_uniform = std::equal(outcomes->begin() + 1, outcomes->end(), outcomes->begin());
-    return SYNOD_MUTANT(partial_limit_is_done, is_uniform, true)
-               ? static_cast<call_status>(outcomes->front())
-               : call_status::unknown;
+    return is_uniform ? static_cast<call_status>(outcomes->front()) : call_status::unknown;
   }
 
   transaction_runner runner_;
@@ -133,5 +128,3 @@ class shard_limits {
 };
 
 }  // namespace synod::inline SYNOD_ABI::runtime::sharding
-
-#include "synod/base/detail/restore_macros.inc"

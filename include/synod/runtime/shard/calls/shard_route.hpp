@@ -2,8 +2,6 @@
 // The calls to one group, and the search for its leader.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
@@ -12,8 +10,8 @@
 #include <utility>
 #include <vector>
 
-#include "synod/base/abi.hpp"
-#include "synod/replica/forwarded_request.hpp"
+#include "synod/base/detail/abi.hpp"
+#include "synod/replica/detail/forwarded_request.hpp"
 #include "synod/runtime/calls/call_limits.hpp"
 #include "synod/runtime/calls/outstanding_calls.hpp"
 #include "synod/runtime/shard/base/shard_map.hpp"
@@ -181,8 +179,7 @@ class shard_route {
   /// The outcome of these requests is unknown.
   template <class Predicate>
   void abandon_if(Predicate is_lost) {
-    answer const lost =
-        SYNOD_MUTANT(lost_request_counts_as_refused, answer{}, refused(refusal::not_leader));
+    answer const lost = answer{};
     for (auto at = in_flight_.begin(); at != in_flight_.end();) {
       auto const current = at++;
       if (is_lost(current->second))
@@ -251,5 +248,3 @@ class shard_route {
 };
 
 }  // namespace synod::inline SYNOD_ABI::runtime::sharding
-
-#include "synod/base/detail/restore_macros.inc"

@@ -2,8 +2,6 @@
 // Implements `shard_calls` on nodes and clients. A group has a route only while it is in use.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <algorithm>
 #include <atomic>
 #include <cstddef>
@@ -18,7 +16,7 @@
 #include <utility>
 #include <vector>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/runtime/calls/call_router.hpp"
 #include "synod/runtime/node/alarm_queue.hpp"
 #include "synod/runtime/shard/base/shard_calls.hpp"
@@ -174,8 +172,15 @@ class shard_router final : public shard_calls, public std::enable_shared_from_th
     mark_due(found->second);
   }
 
-  /// Replaces `timed_out` while all nodes reject this client.
-  void set_rejection(std::optional<call_status> status) noexcept { rejection_ = status; }
+  /// Replaces `timed_out` while all nodes reject this client. If that is final, no task waits for
+  /// the first map.
+  void set_rejection(std::optional<call_status> status, bool is_final = false) {
+    rejection_ = status;
+    is_rejection_final_ = is_final;
+    if (!is_final || awaiting_map_.empty()) return;
+    next_expiry_ = {};
+    turn_.set({});
+  }
 
   /// Just before `stop`, while the links are open.
   void close_sessions() {
@@ -369,6 +374,7 @@ class shard_router final : public shard_calls, public std::enable_shared_from_th
     if (is_stopped_) return call_status::not_running;
     if (shards_ != 0) return call_status::done;
     if (is_cancelled(task.options)) return call_status::cancelled;
+    if (is_rejection_final_) return rejection_;
     if (awaiting_map_.size() >= router_.limits().max_calls) return call_status::overloaded;
     if (task.deadline == instant{}) task.deadline = node_.now() + timeout_of(task.options);
     if (task.deadline <= node_.now()) return rejection_.value_or(call_status::timed_out);
@@ -454,10 +460,9 @@ class shard_router final : public shard_calls, public std::enable_shared_from_th
   std::size_t keyed_waiters_ = 0;
   byte_queue<finished_call> ended_;  // with the response, or the request if its key is locked
   std::optional<call_status> rejection_;
+  bool is_rejection_final_ = false;
   instant now_;
   runtime::alarm_queue::alarm turn_;  // set while `has_work`, or a task awaits the map
 };
 
 }  // namespace synod::inline SYNOD_ABI::runtime::sharding
-
-#include "synod/base/detail/restore_macros.inc"

@@ -2,8 +2,6 @@
 // One shard as the target of a `replicated`.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <array>
 #include <atomic>
 #include <cstdint>
@@ -18,13 +16,13 @@
 #include <utility>
 #include <vector>
 
-#include "synod/base/abi.hpp"
-#include "synod/machine/session_commands.hpp"
+#include "synod/base/detail/abi.hpp"
+#include "synod/machine/detail/session_commands.hpp"
 #include "synod/runtime/shard/base/call_keys.hpp"
 #include "synod/runtime/shard/base/group_state.hpp"
 #include "synod/runtime/shard/base/shard_key.hpp"
 #include "synod/runtime/shard/transactions/transaction_runner.hpp"
-#include "synod/service/call_type.hpp"
+#include "synod/service/detail/call_type.hpp"
 
 namespace synod::inline SYNOD_ABI::runtime::sharding {
 
@@ -216,5 +214,3 @@ class shard_target : public detail::call_target {
 };
 
 }  // namespace synod::inline SYNOD_ABI::runtime::sharding
-
-#include "synod/base/detail/restore_macros.inc"

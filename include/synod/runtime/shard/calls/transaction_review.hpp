@@ -2,8 +2,6 @@
 // Lists and resolves the transactions that a lost majority has left behind.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <algorithm>
 #include <cstddef>
 #include <map>
@@ -11,7 +9,7 @@
 #include <utility>
 #include <vector>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/runtime/shard/calls/admin_requests.hpp"
 #include "synod/runtime/shard/calls/gather.hpp"
 
@@ -135,5 +133,3 @@ class transaction_review {
 };
 
 }  // namespace synod::inline SYNOD_ABI::runtime::sharding
-
-#include "synod/base/detail/restore_macros.inc"

@@ -2,12 +2,10 @@
 // The first replicas of a new cluster.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <algorithm>
 #include <vector>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/runtime/shard/base/group_storage.hpp"
 #include "synod/runtime/shard/base/shard_map.hpp"
 #include "synod/runtime/shard/log/group_log.hpp"
@@ -33,5 +31,3 @@ inline error bootstrap_replicas(group_storage& storage, shard_map const& first, 
 }
 
 }  // namespace synod::inline SYNOD_ABI::runtime::sharding
-
-#include "synod/base/detail/restore_macros.inc"

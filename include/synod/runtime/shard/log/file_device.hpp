@@ -2,8 +2,6 @@
 // The shared log on files: each batch is one entry of a file log.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <charconv>
 #include <cstddef>
 #include <cstdint>
@@ -15,11 +13,10 @@
 #include <utility>
 #include <vector>
 
-#include "synod/base/abi.hpp"
-#include "synod/base/mutant.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/runtime/shard/log/shared_storage.hpp"
-#include "synod/store/file_log/journal.hpp"
-#include "synod/store/file_log/recovery.hpp"
+#include "synod/store/detail/file_log/journal.hpp"
+#include "synod/store/detail/file_log/recovery.hpp"
 
 namespace synod::inline SYNOD_ABI::runtime::sharding {
 
@@ -52,8 +49,7 @@ class file_device : public log_device {
       to.records().add_entry({index, {}}, batch.frames);
       if (batch.first_needed != 0) {
         log_index const first{batch.first_needed};
-        log_index const base =
-            SYNOD_MUTANT(shared_log_discards_needed_batch, previous(first), first);
+        log_index const base = previous(first);
         to.records().add(wal::base_record{{base, {}}, std::nullopt, true});
       }
       for (std::uint64_t const file : batch.dropped) to.drop(file);
@@ -61,9 +57,7 @@ class file_device : public log_device {
     });
   }
   void sync() override { writer_.drain(); }
-  std::uint64_t durable() const override {
-    return writer_.durable() + SYNOD_MUTANT(shared_log_completes_early, 0u, 1u);
-  }
+  std::uint64_t durable() const override { return writer_.durable(); }
   std::size_t sync_padding() const override { return wal::block_bytes; }
   std::string read(std::uint64_t file, std::uint64_t offset, std::span<std::byte> to) override {
     auto const opened = files().open(snapshot_file_name(file));
@@ -152,5 +146,3 @@ result<std::unique_ptr<group_storage>> open_on_files(Files directory, log_identi
 }
 
 }  // namespace synod::inline SYNOD_ABI::runtime::sharding
-
-#include "synod/base/detail/restore_macros.inc"

@@ -2,8 +2,6 @@
 // The stored state of one replica. Writing and recovery change it through the same records.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <algorithm>
 #include <bit>
 #include <cstddef>
@@ -13,9 +11,9 @@
 #include <utility>
 #include <vector>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/runtime/shard/log/log_format.hpp"
-#include "synod/store/file_log/slice_checksums.hpp"
+#include "synod/store/detail/file_log/slice_checksums.hpp"
 #include "synod/store/log_table.hpp"
 
 namespace synod::inline SYNOD_ABI::runtime::sharding {
@@ -163,5 +161,3 @@ class group_contents {
 };
 
 }  // namespace synod::inline SYNOD_ABI::runtime::sharding
-
-#include "synod/base/detail/restore_macros.inc"

@@ -2,8 +2,6 @@
 // One replica's view of the shared log.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
@@ -12,12 +10,12 @@
 #include <utility>
 #include <vector>
 
-#include "synod/base/abi.hpp"
-#include "synod/base/contract.hpp"
+#include "synod/base/detail/abi.hpp"
+#include "synod/base/detail/contract.hpp"
 #include "synod/runtime/shard/log/group_contents.hpp"
 #include "synod/runtime/shard/log/log_stream.hpp"
+#include "synod/store/detail/snapshot_stream.hpp"
 #include "synod/store/log_store.hpp"
-#include "synod/store/snapshot_stream.hpp"
 
 namespace synod::inline SYNOD_ABI::runtime::sharding {
 
@@ -265,5 +263,3 @@ class group_log : public completes_writes {
 static_assert(snapshot_store<group_log> && fallible_store<group_log>);
 
 }  // namespace synod::inline SYNOD_ABI::runtime::sharding
-
-#include "synod/base/detail/restore_macros.inc"

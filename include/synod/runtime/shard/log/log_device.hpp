@@ -2,8 +2,6 @@
 // What the shared log needs from a disk.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <cstddef>
 #include <cstdint>
 #include <optional>
@@ -11,10 +9,10 @@
 #include <string>
 #include <vector>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
+#include "synod/base/detail/time.hpp"
 #include "synod/base/result.hpp"
-#include "synod/base/time.hpp"
-#include "synod/store/file_log/write_queue.hpp"
+#include "synod/store/detail/file_log/write_queue.hpp"
 
 namespace synod::inline SYNOD_ABI::runtime::sharding {
 
@@ -57,5 +55,3 @@ inline std::string snapshot_file_name(std::uint64_t file) {
 }
 
 }  // namespace synod::inline SYNOD_ABI::runtime::sharding
-
-#include "synod/base/detail/restore_macros.inc"

@@ -2,8 +2,6 @@
 // The frames in a batch of the shared log (docs/stored-formats.md).
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <cstddef>
 #include <cstdint>
 #include <functional>
@@ -13,9 +11,9 @@
 #include <string_view>
 #include <vector>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/runtime/shard/base/ids.hpp"
-#include "synod/store/file_log/records.hpp"
+#include "synod/store/detail/file_log/records.hpp"
 
 namespace synod::inline SYNOD_ABI::runtime::sharding {
 
@@ -98,5 +96,3 @@ struct node_contents {
 };
 
 }  // namespace synod::inline SYNOD_ABI::runtime::sharding
-
-#include "synod/base/detail/restore_macros.inc"

@@ -2,8 +2,6 @@
 // Rebuilds all groups from the batches of the shared log.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <algorithm>
 #include <concepts>
 #include <cstddef>
@@ -13,7 +11,7 @@
 #include <optional>
 #include <utility>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/base/result.hpp"
 #include "synod/runtime/shard/log/group_contents.hpp"
 #include "synod/runtime/shard/log/log_format.hpp"
@@ -110,5 +108,3 @@ class log_replay {
 };
 
 }  // namespace synod::inline SYNOD_ABI::runtime::sharding
-
-#include "synod/base/detail/restore_macros.inc"

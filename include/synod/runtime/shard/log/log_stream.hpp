@@ -2,8 +2,6 @@
 // The writing end of the shared log, which all groups of a node use.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
@@ -14,12 +12,11 @@
 #include <utility>
 #include <vector>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/base/detail/or_else_abandon.hpp"
-#include "synod/base/mutant.hpp"
 #include "synod/runtime/shard/log/log_device.hpp"
 #include "synod/runtime/shard/log/log_format.hpp"
-#include "synod/store/file_log/slice_checksums.hpp"
+#include "synod/store/detail/file_log/slice_checksums.hpp"
 
 namespace synod::inline SYNOD_ABI::runtime::sharding {
 
@@ -62,9 +59,7 @@ class log_stream {
 
   /// If `change` throws, the log has failed, and the open batch is never written.
   void or_else_fail(auto const& change) {
-    detail::or_else_abandon(change, [this] {
-      is_abandoned_ = SYNOD_MUTANT(interrupted_frame_is_written, true, false);
-    });
+    detail::or_else_abandon(change, [this] { is_abandoned_ = true; });
   }
   template <class Body>
   void add(log_frame_head const& head, Body const& body) {
@@ -206,5 +201,3 @@ class log_stream {
 };
 
 }  // namespace synod::inline SYNOD_ABI::runtime::sharding
-
-#include "synod/base/detail/restore_macros.inc"

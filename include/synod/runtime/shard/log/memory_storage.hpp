@@ -2,8 +2,6 @@
 // The shared log on a simulated disk.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
@@ -17,9 +15,9 @@
 #include <utility>
 #include <vector>
 
-#include "synod/base/abi.hpp"
-#include "synod/base/contract.hpp"
-#include "synod/base/random.hpp"
+#include "synod/base/detail/abi.hpp"
+#include "synod/base/detail/contract.hpp"
+#include "synod/base/detail/random.hpp"
 #include "synod/runtime/shard/log/shared_storage.hpp"
 
 namespace synod::inline SYNOD_ABI::runtime::sharding {
@@ -181,5 +179,3 @@ class memory_storage final : public shared_storage {
 };
 
 }  // namespace synod::inline SYNOD_ABI::runtime::sharding
-
-#include "synod/base/detail/restore_macros.inc"

@@ -2,8 +2,6 @@
 // Node-wide records that more than one part of a node uses.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <cstddef>
 #include <cstdint>
 #include <optional>
@@ -13,10 +11,10 @@
 #include <utility>
 #include <vector>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/machine/detail/append.hpp"
-#include "synod/reflect/base_types.hpp"
 #include "synod/reflect/decode.hpp"
+#include "synod/reflect/detail/base_types.hpp"
 #include "synod/runtime/node/divergence_guard.hpp"
 #include "synod/runtime/shard/base/group_storage.hpp"
 
@@ -65,5 +63,3 @@ inline std::vector<node_id> lost_nodes(group_storage const& storage) {
 }
 
 }  // namespace synod::inline SYNOD_ABI::runtime::sharding
-
-#include "synod/base/detail/restore_macros.inc"

@@ -2,8 +2,6 @@
 // All groups of a node in one log, and the reclamation of its space.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <algorithm>
 #include <cstdint>
 #include <map>
@@ -16,8 +14,7 @@
 #include <utility>
 #include <vector>
 
-#include "synod/base/abi.hpp"
-#include "synod/base/mutant.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/runtime/shard/base/group_storage.hpp"
 #include "synod/runtime/shard/log/group_log.hpp"
 #include "synod/runtime/shard/log/log_replay.hpp"
@@ -127,8 +124,7 @@ class shared_storage : public group_storage {
       auto const done = stream_->take_completion();
       slot& entry = slots_[done.group];
       if (!entry.log) continue;
-      if (SYNOD_MUTANT(shared_log_completes_old_life, entry.log->life_ != done.id.life, false))
-        continue;
+      if (entry.log->life_ != done.id.life) continue;
       entry.log->durable_ = done.id.sequence;
       if (std::exchange(entry.last_poll, polls_) != polls_) progressed.push_back(done.group);
     }
@@ -189,8 +185,7 @@ class shared_storage : public group_storage {
     std::uint64_t const items = slots_.size() + node_.records.size();
     std::uint64_t const live = stream_->live_bytes() + node_.record_bytes + 32 * items;
     // No later write may come to push out an erased group's frames, so less garbage is tolerated.
-    bool const has_erased =
-        SYNOD_MUTANT(shared_log_keeps_erased_groups, oldest().position < last_erase_, false);
+    bool const has_erased = oldest().position < last_erase_;
     std::uint64_t const garbage = has_erased ? live / 4 + slack_bytes_ / 32 : live + slack_bytes_;
     return stream_->end().position - oldest().position > live + garbage;
   }
@@ -203,14 +198,13 @@ class shared_storage : public group_storage {
     if (stream_->frames() != seen_frames_) {
       credit_ = std::min<std::int64_t>(credit_, 0) + 2 * take_new_bytes();
       last_write_ = credited_;
-    } else if (SYNOD_MUTANT(idle_shared_log_keeps_garbage, awaited_write() == 0, false)) {
+    } else if (awaited_write() == 0) {
       take_new_bytes();
       credit_ = static_cast<std::int64_t>(limits_.batch_bytes);
     }
     // Without other writes, nothing is copied twice: the padding of a sync must not pay for the
     // next sync.
-    while (credit_ > 0 && (copy_ || (SYNOD_MUTANT(shared_log_pins_segments, is_too_long(), false) &&
-                                     oldest().position < last_write_))) {
+    while (credit_ > 0 && (copy_ || (is_too_long() && oldest().position < last_write_))) {
       stream_->or_else_fail([this] { copy_step(); });
       credit_ -= take_new_bytes();
     }
@@ -223,19 +217,15 @@ class shared_storage : public group_storage {
     group_id const id = by_age_.begin()->second;
     group_log const* const log = slots_[id].log.get();
     if (log == nullptr) {
-      return SYNOD_MUTANT(shared_log_forgets_tombstones, reset(id, log_frame_kind::tombstone),
-                          move_anchor(id, stream_->end()));
+      return reset(id, log_frame_kind::tombstone);
     }
     copy_ = partial_copy{id, stream_->end(), log->base().index, log->rewinds_};
-    if (SYNOD_MUTANT(shared_log_discards_before_copy_ends, false, true))
-      move_anchor(id, copy_->anchor);
     stream_->add({log_frame_kind::copy_begin, id, log->replica_},
                  [&](wal::record_writer to) { to.add(log->held_.base_record()); });
   }
   void continue_copy(partial_copy& copy) {
     group_log const& log = *slots_[copy.group].log;
-    bool const stale =
-        SYNOD_MUTANT(shared_log_keeps_stale_copy, copy.rewinds != log.rewinds_, false);
+    bool const stale = copy.rewinds != log.rewinds_;
     if (stale || copy.last < log.base().index) {
       copy_.reset();
     } else if (copy.last < log.last()) {
@@ -277,5 +267,3 @@ class shared_storage : public group_storage {
 };
 
 }  // namespace synod::inline SYNOD_ABI::runtime::sharding
-
-#include "synod/base/detail/restore_macros.inc"

@@ -2,8 +2,6 @@
 // A `group_state` behind client sessions, as the state machine of a replica.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <cstddef>
 #include <cstdint>
 #include <memory>
@@ -12,9 +10,8 @@
 #include <utility>
 #include <vector>
 
-#include "synod/base/abi.hpp"
-#include "synod/base/mutant.hpp"
-#include "synod/machine/session_nodes.hpp"
+#include "synod/base/detail/abi.hpp"
+#include "synod/machine/detail/session_nodes.hpp"
 #include "synod/machine/sessions.hpp"
 #include "synod/runtime/shard/base/group_state.hpp"
 
@@ -64,7 +61,9 @@ class group_machine {
 
   void save(std::vector<std::byte>& out) const { state_->save(out); }
   void write_to(detail::chunk_writer& to) const { state_->write_to(to); }
-  std::uint64_t synod_memory_overhead() const noexcept { return state_->overhead(); }
+  std::uint64_t synod_memory_overhead(detail::overhead_count& count) const noexcept {
+    return state_->overhead(count);
+  }
   bool saves_within(std::uint64_t budget) const noexcept { return state_->saves_within(budget); }
   result<group_machine> restored(byte_view saved) const {
     auto loaded = state_->restored(saved);
@@ -102,7 +101,7 @@ class group_sessions : public machine::sessions<group_machine> {
   std::size_t apply(log_index index, byte_view command, std::span<std::byte> out) noexcept {
     std::size_t const size = base::apply(index, command, out);
     std::uint64_t const floor = inner().state().loaded_era();
-    if (SYNOD_MUTANT(shard_load_keeps_sessions, floor > era_floor(), false)) {
+    if (floor > era_floor()) {
       apply_own(index, machine::session_protocol{stored_protocol});
       apply_own(index, machine::detail::session_era{floor});
     }
@@ -119,7 +118,10 @@ class group_sessions : public machine::sessions<group_machine> {
   /// False in a new group, until its leader has logged the `stored_protocol`.
   bool has_protocol() const noexcept { return protocol() >= stored_protocol; }
   std::uint64_t era_floor() const noexcept { return history_access::of(*this).era_floor; }
-  std::optional<instant> next_deadline() const noexcept { return inner().next_deadline(); }
+  std::optional<instant> next_deadline() const noexcept {
+    auto const dated = synod_date_scope();
+    return inner().next_deadline();
+  }
   result<group_sessions> restored(byte_view saved) const {
     auto loaded = base::restored(saved);
     if (!loaded) return loaded.error();
@@ -144,5 +146,3 @@ inline constexpr bool synod::detail::reads_snapshot_once<synod::runtime::shardin
 template <>
 inline constexpr bool synod::detail::has_canonical_bytes<synod::runtime::sharding::group_machine> =
     true;
-
-#include "synod/base/detail/restore_macros.inc"

@@ -2,16 +2,15 @@
 // The FIFO lock queues of one shard.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <algorithm>
 #include <array>
+#include <cstddef>
 #include <cstdint>
 #include <iterator>
 #include <set>
 #include <span>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/runtime/shard/base/transaction_messages.hpp"
 
 namespace synod::inline SYNOD_ABI::runtime::sharding {
@@ -24,6 +23,9 @@ class lock_index {
   static constexpr std::uint64_t last_ticket = UINT64_MAX;
 
   bool empty() const noexcept { return entries_.empty(); }
+  /// One for each lock, and one for each transaction that locks keys.
+  std::size_t size() const noexcept { return entries_.size(); }
+  std::uint64_t memory_bytes() const noexcept { return size() * (sizeof(entry) + 48); }
 
   void add(lock_list locks, std::uint64_t ticket) {
     for_each_entry(locks, ticket, [this](entry const& one) { entries_.insert(one); });
@@ -95,5 +97,3 @@ class lock_index {
 };
 
 }  // namespace synod::inline SYNOD_ABI::runtime::sharding
-
-#include "synod/base/detail/restore_macros.inc"

@@ -3,14 +3,11 @@
 // empty result means that nothing changes.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <cstddef>
 #include <cstdint>
 #include <variant>
 
-#include "synod/base/abi.hpp"
-#include "synod/base/mutant.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/runtime/calls/call_adapter.hpp"
 #include "synod/runtime/shard/base/transaction_messages.hpp"
 #include "synod/runtime/shard/machine/shard_versions.hpp"
@@ -66,30 +63,37 @@ byte_string adapted_request(byte_view request, auto const& adapt) {
 
 /// Whether the entries have a call that the shard cannot execute yet. `user` may be null.
 inline bool must_wait(payload entries, any_machine const* user) {
-  if (user == nullptr ||
-      SYNOD_MUTANT(shard_fails_calls_without_schema, !replay::awaits_schema(*user), true))
-    return false;
+  if (user == nullptr || !replay::awaits_schema(*user)) return false;
   bool has_call = false;
   auto const note = [&](byte_view) { return has_call = true, byte_string{}; };
   adapted_entries(entries, [&](byte_view request) { return adapted_request(request, note); });
   return has_call;
 }
 
-/// What a leader makes of the commands for any of its groups.
+/// What a leader makes of the requests for any of its groups.
 struct proposal_adapter {
   std::size_t max_call_bytes = 0;
   call_catalog known{};
+  bool has_described = false;  ///< the last proposal; see `call_adapter`
 
   /// `user` is null in the metadata group.
   byte_string operator()(payload entries, any_machine const* user) {
+    has_described = false;
     if (user == nullptr) return {};
-    if (known.empty()) known = call_catalog{user->types()};
-    call_adapter<any_machine> const each{known, *user, max_call_bytes};
-    return adapted_entries(entries,
-                           [&](byte_view request) { return adapted_request(request, each); });
+    auto const each = adapter_for(*user);
+    byte_string adapted =
+        adapted_entries(entries, [&](byte_view request) { return adapted_request(request, each); });
+    has_described = each.has_described;
+    return adapted;
+  }
+  byte_string query(byte_view request, any_machine const* user) {
+    if (user == nullptr || !user->has_agreed() || !user->describes_calls()) return {};
+    return adapted_request(request, [&](byte_view call) { return adapter_for(*user).query(call); });
+  }
+  call_adapter<any_machine> adapter_for(any_machine const& user) {
+    if (known.empty()) known = call_catalog{user.types()};
+    return {known, user, max_call_bytes, false};
   }
 };
 
 }  // namespace synod::inline SYNOD_ABI::runtime::sharding
-
-#include "synod/base/detail/restore_macros.inc"

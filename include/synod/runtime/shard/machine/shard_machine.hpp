@@ -2,8 +2,6 @@
 // The user's state machine in one shard, and its images for backup and restore. No locking.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
@@ -14,14 +12,14 @@
 #include <utility>
 #include <vector>
 
-#include "synod/base/abi.hpp"
-#include "synod/base/mutant.hpp"
+#include "synod/base/detail/abi.hpp"
+#include "synod/machine/detail/logged_date.hpp"
 #include "synod/machine/detail/session_history.hpp"
 #include "synod/runtime/calls/any_machine.hpp"
 #include "synod/runtime/shard/base/transaction_messages.hpp"
 #include "synod/runtime/shard/machine/replay/captured_image.hpp"
 #include "synod/runtime/shard/machine/shard_versions.hpp"
-#include "synod/service/call_type.hpp"
+#include "synod/service/detail/call_type.hpp"
 
 namespace synod::inline SYNOD_ABI::runtime::sharding {
 
@@ -122,6 +120,13 @@ class shard_machine {
     if (begun.floor != loaded_era_) user_.era_began(shifted(in), begun);
   }
 
+  /// Sets the date by the time of the user's machine, which differs from the shard's.
+  detail::date_scope date_scope() const noexcept {
+    detail::logged_date date = detail::current_date;
+    if (date.unix_ms != 0) date.now = shifted({{}, date.now, {}}).now;
+    return detail::date_scope{date};
+  }
+
   bool awaits_restore() const noexcept { return config_.awaits_restore != 0 && !data_.is_used; }
 
   void configure(transaction_limits const& limits, bool for_restore) {
@@ -183,7 +188,7 @@ class shard_machine {
   }
   std::size_t query(byte_view call, std::span<std::byte> out) const {
     if (awaits_restore()) return no_answer_yet;
-    if (SYNOD_MUTANT(shard_load_wakes_nobody, data_.is_used, true)) return user_.query(call, out);
+    if (data_.is_used) return user_.query(call, out);
     load_wait_scope const scope;
     return user_.query(call, out);
   }
@@ -203,7 +208,12 @@ class shard_machine {
         if (size == no_answer_yet) return {step_verdict::would_block};
         call_status const why =
             size <= out.size() ? detail::status_in(out.first(size)) : call_status::done;
-        if (why != call_status::done) return rejected_step(why);
+        if (why != call_status::done) {
+          step_response rejection = rejected_step(why);
+          // Sessions keep the response, so it must be the same on all replicas.
+          if (shard_versions::has_left_old_releases(user_)) rejection.results.resize(i + 1);
+          return rejection;
+        }
         if (writes) prepared.push_back(std::move(operations[i]));
         if (size > room) {
           return rejected_step(what == action::apply ? call_status::response_too_large
@@ -322,15 +332,14 @@ class shard_machine {
     return size;
   }
   void halt_if_undecodable(context const& in, byte_view call) {
-    if (SYNOD_MUTANT(skips_undecodable_commands, detail::is_checked_command(), false) &&
-        config_.versions.is_undecodable(user_, call))
+    if (detail::is_checked_command() && config_.versions.is_undecodable(user_, call))
       undecodable_ = detail::undecodable_command(shifted(in), call, user_.types());
   }
   bool is_in_force(byte_view call) {
     using enum shard_versions::call_state;
     auto const state = config_.versions.state_of(user_, call);
     needs_retired_call_ = needs_retired_call_ || state == retired_here;
-    return SYNOD_MUTANT(txn_runs_before_all_know, state == in_force, true);
+    return state == in_force;
   }
   std::size_t query_without_waiting(context const& in, byte_view call, std::span<std::byte> out) {
     byte_string const kept = config_.versions.keep_agreed_members(user_, call);
@@ -421,8 +430,7 @@ class shard_machine {
     in.wake(load_wait_scope::loads, load_wait_scope::loads);
     config_.awaits_restore = 0;
     loaded_era_ = load.floor;
-    if (SYNOD_MUTANT(shard_load_skips_hooks, load.floor != 0, false))
-      user_.era_began(shifted({in.index, in.now, {}}), {load.floor});
+    if (load.floor != 0) user_.era_began(shifted({in.index, in.now, {}}), {load.floor});
   }
 
   shard_config config_;
@@ -435,5 +443,3 @@ class shard_machine {
 };
 
 }  // namespace synod::inline SYNOD_ABI::runtime::sharding
-
-#include "synod/base/detail/restore_macros.inc"

@@ -2,8 +2,6 @@
 // The replicated state of a data shard: the participant's side of the commit protocol.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
@@ -15,9 +13,8 @@
 #include <variant>
 #include <vector>
 
-#include "synod/base/abi.hpp"
 #include "synod/base/compiler.hpp"
-#include "synod/base/mutant.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/runtime/shard/base/group_state.hpp"
 #include "synod/runtime/shard/machine/lock_index.hpp"
 #include "synod/runtime/shard/machine/shard_machine.hpp"
@@ -25,12 +22,11 @@
 
 namespace synod::inline SYNOD_ABI::runtime::sharding {
 
-/// See docs/decisions/0026 for the protocol.
+/// See docs/internals.md for the protocol.
 class shard_state : public group_state {
  public:
   explicit shard_state(shard_machine user, transaction_table table = {})
       : machine_(std::move(user)), table_(std::move(table)) {
-    if (SYNOD_MUTANT(txn_snapshot_drops_locks, false, true)) return;
     for (auto const& [id, record] : table_.open) {
       locks_.add(record.locks, record.ticket);
       if (record.is_in_doubt) in_doubt_.add(record.locks, record.ticket);
@@ -46,14 +42,13 @@ class shard_state : public group_state {
   /// Whether no write can run until the transaction ends.
   bool is_locked_by(transaction id) const { return holds(id, std::array{lock_request{}}); }
   transaction_table const& transactions() const noexcept { return table_; }
-  std::size_t open_transactions() const noexcept { return table_.open.size(); }
-  std::size_t outcome_records() const noexcept { return table_.outcomes.size(); }
 
   std::unique_ptr<group_state> copy() const override {
     return std::make_unique<shard_state>(*this);
   }
   std::size_t apply(context const& in, byte_view command,
                     std::span<std::byte> out) noexcept override {
+    auto const dated = machine_.date_scope();
     if (shard_versions::is_announcement(command))
       return machine_.apply_announcement(in, command, out);
     std::size_t size = 0;
@@ -69,22 +64,27 @@ class shard_state : public group_state {
     return size;
   }
   std::size_t query(byte_view bytes, std::span<std::byte> out) const noexcept override {
+    auto const dated = machine_.date_scope();
     auto const request = decode<data_request>(bytes);
     if (!request) return write_status(call_status::not_understood, out);
     return std::visit([&](auto const& one) { return read(one, out); }, *request);
   }
 
   std::optional<instant> next_deadline() const noexcept override {
+    auto const dated = machine_.date_scope();
     std::optional<instant> const image = machine_.image_deadline();
-    std::optional<instant> const user =
-        table_.expiry_ticket == 0 ? machine_.user_deadline() : std::nullopt;
+    std::optional<instant> user;
+    if (table_.expiry_ticket == 0) user = machine_.user_deadline();
+    if (table_.expiry_ticket == lock_index::last_ticket && in_doubt_.empty())
+      user = end_of_patience();
     return image && (!user || *image < *user) ? image : user;
   }
   void expire(instant now, log_index index) noexcept override {
+    auto const dated = machine_.date_scope();
     machine_.expire_images(now);
     std::optional<instant> const due = machine_.user_deadline();
-    if (table_.expiry_ticket != 0 || !due || now < *due) return;
-    table_.expiry_ticket = lock_index::last_ticket;
+    if (table_.expiry_ticket == 0 && due && *due <= now)
+      table_.expiry_ticket = lock_index::last_ticket;
     run_queued_expiry({index, now, {}});
   }
 
@@ -98,11 +98,11 @@ class shard_state : public group_state {
     return plain ? detail::kind_of_call(plain->call) : detail::kind_of_bytes(command);
   }
   /// Whatever ends a transaction is allowed, so that a full shard holds no locks.
-  bool allowed_when_full(byte_view command) const override {
+  bool allowed_when_full(byte_view command, bool has_reserve) const override {
     auto const request = decode<data_request>(command);
     if (!request) return true;
-    auto const is_allowed = [this](byte_view call) {
-      return detail::is_allowed_when_full(config().calls, call) ||
+    auto const is_allowed = [&](byte_view call) {
+      return detail::is_allowed_when_full(config().calls, call, has_reserve) ||
              machine_.user().allows_when_full(call);
     };
     if (auto const* const plain = std::get_if<plain_call>(&*request))
@@ -111,6 +111,8 @@ class shard_state : public group_state {
     // A shard in use stores no image, and tells a repeated restore that it has been restored.
     if (step == nullptr)
       return !std::holds_alternative<write_image>(*request) || machine_.data().is_used;
+    if (!has_reserve && !step->holds_locks && locks_.size() + step->locks.size() > locks_when_full)
+      return false;
     return std::all_of(step->operations.begin(), step->operations.end(), [&](auto const& one) {
       bool const is_command = one.what == action::prepare || one.what == action::apply;
       return is_command ? is_allowed(one.call) : one.what != action::capture;
@@ -149,7 +151,8 @@ class shard_state : public group_state {
   bool has_call_without_members_of(machine_versions const& next) const override {
     for (auto const& [id, record] : table_.open) {
       for (shard_operation const& one : record.prepared) {
-        if (one.what == action::prepare && shard_versions::lacks_members(one.call, next))
+        if (one.what == action::prepare &&
+            shard_versions::lacks_members(machine_.user(), one.call, next))
           return true;
       }
     }
@@ -190,8 +193,9 @@ class shard_state : public group_state {
     }
     shard_versions::write_to(machine_.user(), to);
   }
-  std::uint64_t overhead() const noexcept override {
-    return machine_.user().synod_memory_overhead();
+  std::uint64_t overhead(detail::overhead_count& count) const noexcept override {
+    return machine_.user().synod_memory_overhead(count) + detail::memory_overhead(table_, count) +
+           locks_.memory_bytes() + in_doubt_.memory_bytes();
   }
   bool saves_within(std::uint64_t budget) const noexcept override {
     std::uint64_t const own = encoded_size(table_) + encoded_size(machine_.data());
@@ -231,8 +235,10 @@ class shard_state : public group_state {
   static constexpr std::uint8_t format = 1;
   static constexpr std::uint8_t staged_format = 2;
   static constexpr std::size_t max_early_aborts = 64;
+  static constexpr std::size_t locks_when_full = 256;             // beyond the node's reserve
+  static constexpr duration expiry_patience = milliseconds(250);  // a replicated rule
   /// The wake space. Its keys are tickets, and `all_waiters`.
-  static constexpr wake_key tickets{UINT64_MAX - 1};
+  static constexpr wake_key tickets = detail::lock_tickets;
   static constexpr std::uint64_t all_waiters = 0;
 
   shard_config const& config() const noexcept { return machine_.config(); }
@@ -262,8 +268,7 @@ class shard_state : public group_state {
 
   std::size_t read(plain_call const& request, output out) const {
     if (request.shards != config().shards) return write_status(call_status::wrong_shard, out);
-    if (SYNOD_MUTANT(txn_query_ignores_locks, is_locked(request.locks), false))
-      return detail::respond(locked_response, out);
+    if (is_locked(request.locks)) return detail::respond(locked_response, out);
     return machine_.query(request.call, out);
   }
   std::size_t read(locked_query const& request, output out) const {
@@ -341,9 +346,9 @@ class shard_state : public group_state {
     if (table_.outcomes.contains(request.id)) return {};
     auto const found = table_.open.find(request.id);
     bool const is_prepared = found != table_.open.end() && decides(found->second.decider);
-    if (SYNOD_MUTANT(txn_commits_without_record, !is_prepared, false)) return {step_verdict::lost};
+    if (!is_prepared) return {step_verdict::lost};
     close(in, request.id, true);
-    if (SYNOD_MUTANT(txn_forgets_outcome_early, !request.writers.empty(), false))
+    if (!request.writers.empty())
       table_.outcomes[request.id] = {++table_.sequence, std::move(request.writers)};
     return {};
   }
@@ -359,14 +364,14 @@ class shard_state : public group_state {
   step_response handle(context const& in, resolve_transaction& request) {
     if (table_.outcomes.contains(request.id)) return {};
     bool const may_arrive = !close(in, request.id, false) && request.epoch == table_.epoch;
-    if (SYNOD_MUTANT(txn_resolve_does_not_fence, may_arrive, false)) ++table_.epoch;
+    if (may_arrive) ++table_.epoch;
     return {step_verdict::lost};
   }
   step_response handle(context const& in, abandon_transaction& request) {
     auto const found = table_.open.find(request.id);
     if (found == table_.open.end()) return {};
     open_transaction& record = found->second;
-    if (SYNOD_MUTANT(txn_prepared_times_out, !record.decider || decides(record.decider), true)) {
+    if (!record.decider || decides(record.decider)) {
       close(in, request.id, false);
       return {};
     }
@@ -459,7 +464,7 @@ class shard_state : public group_state {
   bool is_locked(lock_index::lock_list locks) const { return locks_.blocker(locks) != 0; }
   std::uint64_t blocker(lock_index::lock_list locks, std::uint64_t number) const {
     if (table_.expiry_ticket != 0 && table_.expiry_ticket < number) return table_.expiry_ticket;
-    std::uint64_t const ahead = SYNOD_MUTANT(txn_ignores_locks, locks_.blocker(locks, number), 0);
+    std::uint64_t const ahead = locks_.blocker(locks, number);
     return ahead == 0 ? 0 : table_.blocker_of_backup(locks, number, false).value_or(ahead);
   }
   bool is_in_doubt(lock_index::lock_list locks) const {
@@ -474,12 +479,27 @@ class shard_state : public group_state {
            lock_index::covers(record.locks, locks);
   }
 
-  /// While a transaction is in doubt, expiry stays at the end of the queue and delays nobody.
+  instant end_of_patience() const {
+    // The deadline of a past date is always now, so it is taken as of `expiry_patience` ago.
+    detail::logged_date earlier = detail::current_date;
+    earlier.now.ns -= std::min(earlier.now.ns, expiry_patience.ns);
+    earlier.unix_ms -= std::min(earlier.unix_ms, expiry_patience.ns / 1'000'000);
+    detail::date_scope const dated{earlier};
+    std::optional<instant> const due = machine_.user_deadline();
+    if (!due || !shard_versions::has_left_old_releases(machine_.user())) return {};
+    return *due + expiry_patience;
+  }
+  /// `expire` names no keys, so it needs a shard without locks. It waits for such a moment at the
+  /// end of the queue, where it delays nobody. When its patience ends, later locks wait for it,
+  /// unless a transaction is in doubt.
   void run_queued_expiry(context const& in) {
     std::uint64_t& number = table_.expiry_ticket;
     if (number == 0 || !in_doubt_.empty()) return;
-    if (number == lock_index::last_ticket) number = ++table_.sequence;
-    if (SYNOD_MUTANT(txn_expiry_ignores_locks, locks_.has_any_before(number), false)) return;
+    if (number == lock_index::last_ticket) {
+      if (!locks_.empty() && in.now < end_of_patience()) return;
+      number = ++table_.sequence;
+    }
+    if (locks_.has_any_before(number)) return;
     machine_.expire_user(in);
     in.wake(tickets, std::exchange(number, 0));
   }
@@ -492,5 +512,3 @@ class shard_state : public group_state {
 };
 
 }  // namespace synod::inline SYNOD_ABI::runtime::sharding
-
-#include "synod/base/detail/restore_macros.inc"

@@ -3,10 +3,9 @@
 //
 // Until its log names a version, a shard has the one that the service was created with. A later
 // program assumes that one, and leaves it out of what it saves, so that all replicas save the same
-// bytes. The entries that name a version are the announcements of machine/agreed_version.hpp.
+// bytes. The entries that name a version are the announcements of
+// machine/detail/agreed_version.hpp.
 #pragma once
-
-#include "synod/base/detail/suspend_macros.inc"
 
 #include <algorithm>
 #include <cstddef>
@@ -15,8 +14,8 @@
 #include <utility>
 #include <vector>
 
-#include "synod/base/abi.hpp"
-#include "synod/base/mutant.hpp"
+#include "synod/base/detail/abi.hpp"
+#include "synod/machine/detail/call_translation.hpp"
 #include "synod/runtime/calls/any_machine.hpp"
 #include "synod/runtime/calls/call_adapter.hpp"
 #include "synod/runtime/shard/base/machine_program.hpp"
@@ -46,20 +45,21 @@ class shard_versions {
   }
   /// For every state that is created or restored.
   void assume_original(any_machine& user) const {
-    if (SYNOD_MUTANT(shard_acts_by_own_version, original_ && !user.has_agreed(), false))
-      execute(user, announcement(assumed, *original_, true));
+    if (original_ && !user.has_agreed()) execute(user, announcement(assumed, *original_, true));
   }
 
+  /// Whether all replicas are of a release from the `evolution_version` on.
+  static bool has_left_old_releases(any_machine const& user) noexcept {
+    return !user.has_agreed() || user.agreed().in_force.has_names();
+  }
   static bool is_logged(any_machine const& user) noexcept {
     return user.has_agreed() && !is_assumed(user);
   }
   /// Puts `versions` in force if it `raises`. Otherwise only its retired calls count.
   static byte_string announcement(node_id from, machine_versions const& versions, bool raises) {
-    version_announcement news{{from, versions.front()}, {from}};
-    if (!raises) news.nodes.emplace_back();  // as `version_announcer` does
-    byte_string bytes = to_bytes(detail::announcement_number, news);
-    for (std::size_t n = 1; n < versions.size(); ++n) machine::detail::append(bytes, versions[n]);
-    return bytes;
+    std::vector<node_id> nodes{from};
+    if (!raises) nodes.emplace_back();  // as `version_announcer` does
+    return detail::announcement_of(from, std::move(nodes), versions);
   }
   /// No `data_request` begins like one.
   static bool is_announcement(byte_view command) noexcept {
@@ -77,6 +77,8 @@ class shard_versions {
     if (own == nullptr || place >= agreed.in_force.calls.size() || agreed.is_retired(place))
       return call_state::rejected;
     if (own->is_retired) return call_state::retired_here;
+    if (detail::has_grown(roles_in(agreed.in_force, call)) && !is_described(call))
+      return call_state::rejected;
     byte_view const members = call.subspan(sizeof(detail::call_number));
     if (detail::type_view const type = agreed_type(user, call))
       return type.kind() == detail::type_kind::any || detail::scan_call(members, type)
@@ -92,6 +94,7 @@ class shard_versions {
   byte_string keep_agreed_members(any_machine const& user, byte_view& call) const {
     detail::type_view const type = user.has_agreed() ? agreed_type(user, call) : own_type(call);
     byte_string kept;
+    if (is_described(call)) return kept;
     for (std::size_t count = type.children() + 1;
          type.kind() == detail::type_kind::open && count-- != 0;) {
       auto const scanned =
@@ -107,13 +110,21 @@ class shard_versions {
   /// Whether the call has the types that are in force, although this program cannot decode it.
   bool is_undecodable(any_machine const& user, byte_view call) const {
     detail::type_view const type = user.has_agreed() ? agreed_type(user, call) : own_type(call);
-    return type && !has_retired(call) &&
+    bool const is_translated = is_described(call) || (user.has_agreed() && user.describes_calls());
+    return type && !has_retired(call) && !is_translated &&
            detail::scan_call(call.subspan(sizeof(detail::call_number)), type) &&
            user.completed(call).empty();
   }
-  static bool lacks_members(byte_view call, machine_versions const& next) noexcept {
+  /// Of a prepared call. Once its structs have grown, it cannot be read unless it is described.
+  static bool lacks_members(any_machine const& user, byte_view call,
+                            machine_versions const& next) noexcept {
     detail::type_view const type = type_in(next, call);
     if (type.kind() != detail::type_kind::open) return false;
+    std::size_t const list = detail::number_of_call(call) / detail::numbers_per_list;
+    if (!is_described(call) &&
+        detail::has_larger_struct(roles_in(next[list], call),
+                                  roles_in(user.agreed(list).in_force, call)))
+      return true;
     detail::call_head head;
     return head.get(call.subspan(sizeof(detail::call_number))) && head.count < type.children();
   }
@@ -207,6 +218,13 @@ class shard_versions {
         detail::schema_of(user.agreed(number / detail::numbers_per_list).in_force),
         number % detail::numbers_per_list, role);
   }
+  static bool is_described(byte_view call) noexcept {
+    return detail::call_translation::may_be_described(call);
+  }
+  static detail::type_view roles_in(machine_version const& version, byte_view call) noexcept {
+    return detail::schema_of(version).child(1 + detail::number_of_call(call) %
+                                                    detail::numbers_per_list);
+  }
   detail::type_view own_type(byte_view call) const noexcept {
     return known_ ? type_in(*known_, call) : detail::type_view{};
   }
@@ -245,5 +263,3 @@ class shard_versions {
 };
 
 }  // namespace synod::inline SYNOD_ABI::runtime::sharding
-
-#include "synod/base/detail/restore_macros.inc"

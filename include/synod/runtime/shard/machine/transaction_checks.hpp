@@ -2,17 +2,15 @@
 // Checks a state machine's prepare, commit and abort (base/detail/hook_probe.hpp).
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <concepts>
 #include <type_traits>
 #include <utility>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/base/detail/hook_probe.hpp"
 #include "synod/machine/detail/machine_hooks.hpp"
 #include "synod/machine/fallible.hpp"
-#include "synod/service/transaction_types.hpp"
+#include "synod/service/detail/transaction_types.hpp"
 
 namespace synod::inline SYNOD_ABI::runtime::sharding {
 
@@ -142,5 +140,3 @@ struct hook_report<Wrong, Type> {
 };
 
 }  // namespace synod::inline SYNOD_ABI::detail
-
-#include "synod/base/detail/restore_macros.inc"

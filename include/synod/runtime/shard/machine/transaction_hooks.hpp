@@ -2,14 +2,12 @@
 // Finds and calls a state machine's prepare, commit and abort.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <concepts>
 #include <type_traits>
 #include <utility>
 #include <variant>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/machine/fallible.hpp"
 #include "synod/machine/typed_machine.hpp"
 #include "synod/runtime/shard/base/transaction_messages.hpp"
@@ -96,5 +94,3 @@ template <class Machine, class Call>
 using participant_response = typename decltype(participant_response_type<Machine, Call>())::type;
 
 }  // namespace synod::inline SYNOD_ABI::runtime::sharding
-
-#include "synod/base/detail/restore_macros.inc"

@@ -2,8 +2,6 @@
 // What a data shard stores of its transactions.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <algorithm>
 #include <cstdint>
 #include <map>
@@ -11,7 +9,7 @@
 #include <span>
 #include <vector>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/runtime/shard/base/transaction_messages.hpp"
 
 namespace synod::inline SYNOD_ABI::runtime::sharding {
@@ -61,5 +59,3 @@ struct transaction_table {
 };
 
 }  // namespace synod::inline SYNOD_ABI::runtime::sharding
-
-#include "synod/base/detail/restore_macros.inc"

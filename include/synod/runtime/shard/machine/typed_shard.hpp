@@ -2,21 +2,19 @@
 // Makes the shards of a typed state machine.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
+#include <algorithm>
 #include <array>
 #include <cstddef>
 #include <cstdint>
-#include <exception>
 #include <memory>
 #include <span>
 #include <utility>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/runtime/shard/machine/replay/first_signature.hpp"
 #include "synod/runtime/shard/machine/shard_state.hpp"
 #include "synod/runtime/shard/machine/transaction_hooks.hpp"
-#include "synod/service/call_type.hpp"
+#include "synod/service/detail/call_type.hpp"
 
 namespace synod::inline SYNOD_ABI::runtime::sharding {
 
@@ -32,20 +30,34 @@ class hook_dispatch<Machine, calls<Calls...>> {
   static constexpr std::array<detail::call_type, sizeof...(Calls)> admission{detail::call_type{
       .number = detail::number_in<Calls>(typename detail::routing<Machine>::lists{}),
       .allowed_when_full = detail::is_allowed_when_full<Calls>(),
-      .is_administrative = detail::is_administrative<Calls>}...};
+      .is_administrative = detail::is_administrative<Calls>,
+      .uses_reserve = detail::uses_reserve<Calls>}...};
 
   static std::size_t run(any_machine& held, hook_phase phase, context const& in, transaction id,
                          byte_view command, std::span<std::byte> out) noexcept {
     context versioned = in;
     versioned.version =
         held.has_agreed() ? held.agreed().in_force.rules : detail::declared_version<Machine>;
-    // `held` is mutable, but exposes its value only as const.
-    invocation one{
-        const_cast<Machine&>(held.value<Machine>()),           phase, versioned, id, command,
-        {out, {}, shard_versions::vote_members(held, command)}};
-    std::size_t size = 0;
-    bool const is_known = (try_run<Calls>(one, size) || ...);
-    return is_known ? size : write_status(call_status::not_understood, out);
+    auto const execute = [&](detail::call_terms const& terms) {
+      // `held` is mutable, but exposes its value only as const.
+      invocation one{const_cast<Machine&>(held.value<Machine>()),
+                     phase,
+                     versioned,
+                     id,
+                     command,
+                     terms,
+                     {out, {}, shard_versions::vote_members(held, command), terms.spill()}};
+      std::size_t size = 0;
+      bool const is_known = (try_run<Calls>(one, size) || ...);
+      return is_known ? size : write_status(call_status::not_understood, out);
+    };
+    if (!detail::call_translation::may_be_described(command) &&
+        !(held.has_agreed() && held.describes_calls())) [[likely]]
+      return execute({});
+    std::size_t const number = detail::number_of_call(command);
+    if (std::ranges::count(admission, number, &detail::call_type::number) == 0) return execute({});
+    return detail::translate_call(held.types(), held.agreed(number / detail::numbers_per_list), {},
+                                  true, command, out, execute, detail::call_role::vote);
   }
 
  private:
@@ -55,6 +67,7 @@ class hook_dispatch<Machine, calls<Calls...>> {
     context in;
     transaction id;
     byte_view command;
+    detail::call_terms const& terms;
     detail::response_sink vote;
   };
 
@@ -66,18 +79,14 @@ class hook_dispatch<Machine, calls<Calls...>> {
         return false;
       Call call{};
       detail::call_head head;
-      if (detail::get_any_form(one.command.subspan(sizeof(detail::call_number)), call, head).code !=
-          errc::ok)
+      if (detail::get_any_form(one.terms.members_of(one.command), call, head).code != errc::ok)
         return false;
       one.vote.form = head.form;
 #if defined(__cpp_exceptions)
       try {
         size = run_phase(one, call);
-      } catch (std::exception const& thrown) {
-        detail::thrown_at(one.in, detail::qualified_type_name<Call>(), thrown.what(), one.command,
-                          hook_name(one.phase));
       } catch (...) {
-        detail::thrown_at(one.in, detail::qualified_type_name<Call>(), "something", one.command,
+        detail::thrown_at(one.in, detail::qualified_type_name<Call>(), one.command,
                           hook_name(one.phase));
       }
 #else
@@ -134,6 +143,7 @@ local_program program_of() {
   }
   own.signature = signature_of(own.versions, dispatch::has_hooks);
   local_program program{own};
+  program.uses_dates = typed_machine<Machine>::synod_date_use != detail::date_use::none;
   program.types = detail::describe_program<Machine, true>();
   if constexpr (detail::is_composed<Machine>) {
     using owners = typename detail::joined_lists<calls<Machine>,
@@ -145,5 +155,3 @@ local_program program_of() {
 }
 
 }  // namespace synod::inline SYNOD_ABI::runtime::sharding
-
-#include "synod/base/detail/restore_macros.inc"

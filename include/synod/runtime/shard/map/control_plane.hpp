@@ -5,7 +5,7 @@
 #include <cstdint>
 #include <utility>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/runtime/shard/map/id_claim.hpp"
 #include "synod/runtime/shard/map/leader_balancer.hpp"
 #include "synod/runtime/shard/map/map_follower.hpp"
@@ -33,6 +33,7 @@ class control_plane final : public group_observer {
     leaders_.on_peer_up(peer);
     rebalancer_.wake();
   }
+  void on_reach() { leaders_.on_reach(); }
   void on_change(group_id group) override {
     shard_map const* const map = node_.map();
     if (map == nullptr) return;

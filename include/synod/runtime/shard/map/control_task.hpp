@@ -2,15 +2,14 @@
 // What the background tasks of the control plane have in common.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
+#include <cstddef>
 #include <functional>
 #include <memory>
 #include <optional>
 #include <string>
 #include <utility>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/runtime/shard/base/node_views.hpp"
 #include "synod/runtime/shard/base/shard_calls.hpp"
 #include "synod/runtime/shard/map/metadata_calls.hpp"
@@ -34,6 +33,8 @@ struct control_environment {
   std::function<void(bool is_granted)> on_claim = {};
   /// Of the map in the last plan of a forced recovery.
   std::function<std::uint64_t()> recovered_version = [] { return std::uint64_t{0}; };
+  /// How many peers this node, or one that `is_up`, is connected to.
+  std::function<std::size_t(node_id)> reach = [](node_id) { return std::size_t{0}; };
 
   /// Takes a node ID or a replica ID.
   bool reaches(node_id id) const { return node_of(id) == self || is_up(node_of(id)); }
@@ -83,5 +84,3 @@ class control_task {
 };
 
 }  // namespace synod::inline SYNOD_ABI::runtime::sharding
-
-#include "synod/base/detail/restore_macros.inc"

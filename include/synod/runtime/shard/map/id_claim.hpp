@@ -3,11 +3,9 @@
 // second disk under that ID is stopped even if no peer has seen the first.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <utility>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/runtime/shard/map/control_task.hpp"
 
 namespace synod::inline SYNOD_ABI::runtime::sharding {
@@ -38,5 +36,3 @@ class id_claim final : public control_task {
 };
 
 }  // namespace synod::inline SYNOD_ABI::runtime::sharding
-
-#include "synod/base/detail/restore_macros.inc"

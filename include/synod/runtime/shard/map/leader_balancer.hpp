@@ -1,14 +1,14 @@
 // SPDX-License-Identifier: BSL-1.0
-// Returns each group's leadership to its preferred leader.
+// Returns each group's leadership to its preferred leader, unless another replica is connected to
+// more nodes.
 #pragma once
-
-#include "synod/base/detail/suspend_macros.inc"
 
 #include <algorithm>
 #include <map>
 #include <set>
+#include <utility>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/base/detail/backoff.hpp"
 #include "synod/runtime/shard/map/control_task.hpp"
 
@@ -25,7 +25,13 @@ class leader_balancer final : public control_task {
   }
   void on_peer_up(node_id peer) {
     stable_at_[peer] = now() + settling_time;
-    if (!misplaced_.empty()) run_within(interval);
+    needs_scan_ = true;
+    run_within(interval);
+  }
+  void on_reach() {
+    run_within(settling_time);
+    reach_settles_at_ = now() + settling_time;
+    awaits_settling_ = true;
   }
   void on_change(shard_map const& map, group_id group) {
     if (is_misplaced(map, group) && misplaced_.insert(group).second) run_within(interval);
@@ -43,12 +49,39 @@ class leader_balancer final : public control_task {
     duration delay;
   };
 
+  /// A replica with the most connections: the preferred one, or else this node's. While connections
+  /// change, their numbers may only keep a group from its preferred leader.
+  node_id best_leader(shard_map const& map, group_id group) const {
+    auto const reach = [this](node_id replica) { return node_.reach(node_of(replica)); };
+    node_id best = node_.self;
+    for (node_id const each : map.row(group)) {
+      if (!awaits_settling_ && node_.reaches(each) && reach(each) > reach(best)) best = each;
+    }
+    node_id const preferred = map.row(group)[0];
+    return node_.reaches(preferred) && reach(preferred) >= reach(best) ? preferred : best;
+  }
+  /// The best leader, or while that one lags, any replica with more connections than this node's.
+  node_id successor(shard_map const& map, group_id group) const {
+    node_id const best = best_leader(map, group);
+    if (awaits_settling_ || node_.groups.has_caught_up(group, best)) return best;
+    for (node_id const each : map.row(group)) {
+      if (node_.reaches(each) && node_.reach(node_of(each)) > node_.reach(node_.self) &&
+          node_.groups.has_caught_up(group, each))
+        return each;
+    }
+    return best;
+  }
   bool is_misplaced(shard_map const& map, group_id group) const {
-    return node_of(map.row(group)[0]) != node_.self && node_.groups.leads(group) &&
-           map.move_of(group) == nullptr;
+    return node_.groups.leads(group) && map.move_of(group) == nullptr &&
+           node_of(best_leader(map, group)) != node_.self;
   }
 
   void run(shard_map const& map) override {
+    if (awaits_settling_ && now() < reach_settles_at_) {
+      run_within(reach_settles_at_ - now());
+    } else if (std::exchange(awaits_settling_, false)) {
+      needs_scan_ = true;
+    }
     if (needs_scan_) {
       for (group_id const group : node_.groups.groups()) on_change(map, group);
       needs_scan_ = false;
@@ -59,10 +92,9 @@ class leader_balancer final : public control_task {
                   [&](auto const& each) { return each.second.until + max_backoff < time; });
     std::size_t transfers = 0;
     for (group_id const group : misplaced_) {
-      node_id const preferred = map.row(group)[0];
-      if (!node_.reaches(preferred)) continue;
       run_within(interval);
-      if (try_transfer(group, preferred, time) && ++transfers == transfers_per_run) return;
+      if (try_transfer(group, successor(map, group), time) && ++transfers == transfers_per_run)
+        return;
     }
   }
 
@@ -80,9 +112,9 @@ class leader_balancer final : public control_task {
   std::set<group_id> misplaced_;
   std::map<group_id, retry_state> backoffs_;
   std::map<node_id, instant> stable_at_;
+  instant reach_settles_at_;
+  bool awaits_settling_ = false;
   bool needs_scan_ = false;
 };
 
 }  // namespace synod::inline SYNOD_ABI::runtime::sharding
-
-#include "synod/base/detail/restore_macros.inc"

@@ -2,8 +2,6 @@
 // The rules by which the map changes.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <algorithm>
 #include <map>
 #include <set>
@@ -13,8 +11,7 @@
 #include <utility>
 #include <vector>
 
-#include "synod/base/abi.hpp"
-#include "synod/base/mutant.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/runtime/node/node_edit.hpp"
 #include "synod/runtime/shard/base/node_list.hpp"
 #include "synod/runtime/shard/base/placement.hpp"
@@ -138,7 +135,7 @@ class map_editor {
     for (metadata::planned_move const& each : request.moves) {
       if (!can_start(each) || !seen.insert(each.group).second) return call_status::invalid_argument;
     }
-    map_.generation += SYNOD_MUTANT(move_reuses_generation, 1U, 0U);
+    map_.generation += 1U;
     for (metadata::planned_move const& each : request.moves) {
       map_.moves.emplace(each.group, replica_move{map_.replica_on(each.group, each.from),
                                                   replica_id(each.to, map_.generation)});
@@ -262,5 +259,3 @@ class map_editor {
 };
 
 }  // namespace synod::inline SYNOD_ABI::runtime::sharding
-
-#include "synod/base/detail/restore_macros.inc"

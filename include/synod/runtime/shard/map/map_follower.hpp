@@ -4,8 +4,7 @@
 
 #include <cstdint>
 
-#include "synod/base/abi.hpp"
-#include "synod/base/mutant.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/runtime/shard/map/control_task.hpp"
 
 namespace synod::inline SYNOD_ABI::runtime::sharding {
@@ -26,8 +25,7 @@ class map_follower final : public control_task {
   bool has_left(shard_map const& map, group_id group) const {
     node_id const replica = node_.groups.replica_of(group);
     return replica != node_id{} && map.replica_on(group, node_.self) != replica &&
-           SYNOD_MUTANT(follower_deletes_unknown_replica, generation_of(replica) <= map.generation,
-                        true);
+           generation_of(replica) <= map.generation;
   }
 
   void run(shard_map const& map) override {

@@ -2,15 +2,13 @@
 // The requests and responses of the metadata group.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <cstddef>
 #include <cstdint>
 #include <string>
 #include <variant>
 #include <vector>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/base/reply.hpp"
 #include "synod/machine/typed_machine.hpp"
 #include "synod/runtime/shard/base/shard_map.hpp"
@@ -113,5 +111,3 @@ inline call_status outcome(call_status delivered, byte_view response) noexcept {
 }
 
 }  // namespace synod::inline SYNOD_ABI::runtime::sharding::metadata
-
-#include "synod/base/detail/restore_macros.inc"

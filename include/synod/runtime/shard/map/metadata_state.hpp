@@ -2,8 +2,6 @@
 // The state machine of the metadata group.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <algorithm>
 #include <map>
 #include <memory>
@@ -13,9 +11,9 @@
 #include <variant>
 #include <vector>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/machine/detail/append.hpp"
-#include "synod/machine/state_machine.hpp"
+#include "synod/machine/detail/state_machine.hpp"
 #include "synod/reflect/fingerprint.hpp"
 #include "synod/runtime/shard/base/group_state.hpp"
 #include "synod/runtime/shard/map/map_editor.hpp"
@@ -122,5 +120,3 @@ inline std::unique_ptr<group_state> make_metadata_state() {
 }
 
 }  // namespace synod::inline SYNOD_ABI::runtime::sharding
-
-#include "synod/base/detail/restore_macros.inc"

@@ -2,15 +2,13 @@
 // On the metadata group's leader: starts moves and publishes the map.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <algorithm>
 #include <optional>
 #include <tuple>
 #include <utility>
 #include <vector>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/runtime/shard/base/cluster_health.hpp"
 #include "synod/runtime/shard/map/control_task.hpp"
 #include "synod/runtime/shard/map/metadata_state.hpp"
@@ -129,5 +127,3 @@ class rebalancer final : public control_task {
 };
 
 }  // namespace synod::inline SYNOD_ABI::runtime::sharding
-
-#include "synod/base/detail/restore_macros.inc"

@@ -2,17 +2,14 @@
 // On a group's leader: carries out the move that the map names.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <initializer_list>
 #include <map>
 #include <memory>
 #include <string>
 #include <utility>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/base/detail/backoff.hpp"
-#include "synod/base/mutant.hpp"
 #include "synod/runtime/shard/map/control_task.hpp"
 
 namespace synod::inline SYNOD_ABI::runtime::sharding {
@@ -70,8 +67,7 @@ class replica_mover final : public control_task {
     });
     std::erase_if(handovers_, [&](auto const& each) {
       replica_move const* const moving = map.move_of(each.first);
-      return moving == nullptr || moving->to != each.second.target ||
-             SYNOD_MUTANT(move_forgets_failed_transfers, false, !attempts_.contains(each.first));
+      return moving == nullptr || moving->to != each.second.target;
     });
     if (std::exchange(is_sweep_due_, false)) sweep(map);
     for (auto const& [group, moving] : map.moves) {
@@ -120,7 +116,7 @@ class replica_mover final : public control_task {
   }
 
   void step(shard_map const& map, group_id group, attempt& mine) {
-    if (SYNOD_MUTANT(move_trusts_stale_map, !mine.is_confirmed, false)) return confirm(group);
+    if (!mine.is_confirmed) return confirm(group);
     auto const members = node_.groups.committed_members(group);
     if (!members) return;
     group_member const* const target = members->find(mine.move.to);
@@ -130,9 +126,7 @@ class replica_mover final : public control_task {
     }
     if (members->find(mine.move.from) == nullptr) return finish(group, false);
     // With a lost target, the group may have no majority without the source.
-    if (SYNOD_MUTANT(move_waits_for_a_lost_voter, mine.move.is_cancelled, false) &&
-        !node_.reaches(mine.move.to))
-      return undo(group, mine, target);
+    if (mine.move.is_cancelled && !node_.reaches(mine.move.to)) return undo(group, mine, target);
     if (node_of(mine.move.from) == node_.self) return hand_over(map, group, mine.move);
     change(group, {{mine.move.from, role_change::removed}});
   }
@@ -144,7 +138,7 @@ class replica_mover final : public control_task {
       return;
     }
     if (learner->joining) return;
-    if (SYNOD_MUTANT(move_promotes_before_catch_up, !is_ready(group, moving.to), false)) return;
+    if (!is_ready(group, moving.to)) return;
     if (node_of(moving.from) == node_.self || members.find(moving.from) == nullptr) {
       change(group, {{moving.to, role_change::voter}});
     } else {  // in one joint change, so that a dead source never enlarges the quorum
@@ -155,7 +149,7 @@ class replica_mover final : public control_task {
   void undo(group_id group, attempt& mine, group_member const* learner) {
     if (learner != nullptr) {
       mine.has_removed_learner = change(group, {{mine.move.to, role_change::removed}});
-    } else if (SYNOD_MUTANT(move_undone_without_commit, mine.has_removed_learner, true)) {
+    } else if (mine.has_removed_learner) {
       finish(group, true);
     } else {  // to have a removal to commit
       change(group, {{mine.move.to, role_change::learner}});
@@ -217,5 +211,3 @@ class replica_mover final : public control_task {
 };
 
 }  // namespace synod::inline SYNOD_ABI::runtime::sharding
-
-#include "synod/base/detail/restore_macros.inc"

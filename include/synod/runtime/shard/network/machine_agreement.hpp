@@ -6,8 +6,6 @@
 // required, so that a node which still finds one in its log can get the call back.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
@@ -19,10 +17,10 @@
 #include <utility>
 #include <vector>
 
-#include "synod/base/abi.hpp"
-#include "synod/base/mutant.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/reflect/equality.hpp"
 #include "synod/runtime/calls/call_catalog.hpp"
+#include "synod/runtime/node/upgrade_report.hpp"
 #include "synod/runtime/shard/base/group_storage.hpp"
 #include "synod/runtime/shard/base/shard_map.hpp"
 #include "synod/runtime/shard/machine/replay/first_signature.hpp"
@@ -69,7 +67,20 @@ class machine_agreement {
   }
 
   call_catalog const& calls() const noexcept { return calls_; }
-  machine_notice notice() const { return {own_, history_}; }
+  void hold_upgrades() noexcept { holds_upgrades_ = true; }
+  /// The next `update` ignores that nodes hold upgrades.
+  void finalize() noexcept { is_finalized_ = true; }
+  upgrade_status const& upgrade() const noexcept { return upgrade_; }
+  machine_notice notice() const {
+    machine_notice made{own_, history_};
+    if (holds_upgrades_ && !own_.versions.empty()) made.own.versions.front().hold();
+    return made;
+  }
+  /// Null if no call to that node has to be described.
+  peer_schemas const* schemas_of(node_id peer) const noexcept {
+    auto const found = schemas_.find(peer);
+    return found != schemas_.end() ? &found->second : nullptr;
+  }
   /// See `shard_versions::set_original`.
   std::shared_ptr<machine_versions const> const& original() const noexcept { return original_; }
   version_goal const& goal() const noexcept { return goal_; }
@@ -87,6 +98,16 @@ class machine_agreement {
     return ours;
   }
 
+  /// For a node that has not served yet, before `check`. If the peer has the same program without
+  /// names, so has the service, until all nodes record them. The peer accepts the next handshake.
+  void follow_nameless_origin(machine_notice const& theirs) {
+    if (!history_ || !theirs.history || !history_->original.has_names()) return;
+    machine_program nameless = history_->original;
+    for (machine_version& each : nameless.versions) detail::drop_names(each);
+    if (!are_same(nameless, theirs.history->original)) return;
+    set_history({nameless, nameless});
+    save();
+  }
   /// Both sides have the same evidence, so the one at fault stops by itself.
   std::optional<verdict> check(node_id peer, machine_notice const& theirs) const {
     if (history_ && theirs.history && !are_same(history_->original, theirs.history->original)) {
@@ -100,13 +121,11 @@ class machine_agreement {
     }
     if (history_) {
       std::string const fault = fault_of(theirs.own, history_->required);
-      if (SYNOD_MUTANT(mesh_admits_older_machine, !fault.empty(), false))
-        return verdict{node_text(peer) + " has " + fault};
+      if (!fault.empty()) return verdict{node_text(peer) + " has " + fault};
     }
     if (theirs.history) {
       std::string const fault = fault_of(own_, theirs.history->required, types_);
-      if (SYNOD_MUTANT(mesh_admits_older_machine, !fault.empty(), false))
-        return verdict{node_text(self_) + " has " + fault, true};
+      if (!fault.empty()) return verdict{node_text(self_) + " has " + fault, true};
     }
     if (own_.agrees_with(theirs.own)) return std::nullopt;
     return verdict{"another machine: " + node_text(self_) + " and " + node_text(peer) +
@@ -116,11 +135,19 @@ class machine_agreement {
   /// After `check`. Call `update` next.
   void learn(node_id peer, machine_notice const& theirs) {
     peers_.insert_or_assign(peer, theirs.own);
+    std::vector<detail::type_words> schemas;
+    for (machine_version const& each : theirs.own.versions)
+      schemas.emplace_back(detail::schema_of(each).words().begin(),
+                           detail::schema_of(each).words().end());
+    schemas_.erase(peer);
+    if (peer_schemas differing{calls_, std::move(schemas)})
+      schemas_.emplace(peer, std::move(differing));
     if (!history_) {
       set_history(theirs.history.value_or(machine_history{own_, own_}));
       save();
     } else if (theirs.history) {
-      require(theirs.history->required);
+      // Nobody can tell which of two names is the newer.
+      require(theirs.history->required, !history_->required.has_names());
     }
   }
 
@@ -131,19 +158,28 @@ class machine_agreement {
     std::vector<machine_program const*> programs;
     bool are_all_up = true;
     std::size_t expected = 0;
+    std::vector<node_id> met;
     for (map_node const& each : map->nodes) {
       if (is_lost(each.id)) continue;
       ++expected;
       auto const found = peers_.find(each.id);
       if (each.id == self_) programs.push_back(&own_);
       if (found != peers_.end()) programs.push_back(&found->second);
+      if (each.id == self_ || found != peers_.end()) met.push_back(each.id);
       are_all_up = are_all_up && is_up(each.id);
     }
     bool const has_met_all = programs.size() == expected && expected != 0;
-    if (SYNOD_MUTANT(machine_upgrades_early, has_met_all && are_all_up, true))
-      require(common_to(programs));
+    bool const is_finalized = std::exchange(is_finalized_, false);
+    if (has_met_all && are_all_up) {
+      machine_program const common = common_to(programs);
+      if (is_finalized || !is_held(programs) ||
+          extends(history_->required.versions, common.versions))
+        require(common, true);
+    }
     if (std::exchange(has_risen_, false))
       log.report("all nodes have the new state machine; older programs are rejected from now on");
+    upgrade_ = upgrade_among(met, expected);
+    if (std::string const line = upgrades_.note(upgrade_); !line.empty()) log.report(line);
     version_goal next = goal_for(programs, has_met_all);
     if (synod::equal(next, goal_)) return false;
     goal_ = std::move(next);
@@ -174,9 +210,7 @@ class machine_agreement {
                               detail::program_types types = {}) {
     std::string const where = mismatch_text(program.versions, required.versions, types);
     if (!program.agrees_with(required)) {
-      return "another machine than the cluster" + where +
-             ": calls and members may only be appended, and a call "
-             "cannot gain or lose `prepare`";
+      return "another machine than the cluster" + where + ": " + remedy_of(program, required);
     }
     if (extends(program.versions, required.versions)) return {};
     return "an older state machine than the cluster" + where +
@@ -184,16 +218,52 @@ class machine_agreement {
            "that is in force. Run the program that the other nodes run";
   }
 
+  static std::string remedy_of(machine_program const& program, machine_program const& required) {
+    for (std::size_t n = 0; n < std::min(program.versions.size(), required.versions.size()); ++n) {
+      if (!program.versions[n].agrees_with(required.versions[n]))
+        return detail::remedy_for(detail::schema_of(program.versions[n]),
+                                  detail::schema_of(required.versions[n]));
+    }
+    return "a call cannot gain or lose `prepare`: add a new call instead";
+  }
+  /// The first schema is never held, because commands wait for it.
+  bool is_held(std::vector<machine_program const*> const& programs) const {
+    auto const holds = [](auto const* each) {
+      return each->has_schemas() && each->versions.front().is_held();
+    };
+    return history_->required.has_schemas() &&
+           (holds_upgrades_ || std::ranges::any_of(programs, holds));
+  }
+  upgrade_status upgrade_among(std::vector<node_id> const& met, std::size_t members) const {
+    if (history_->required.versions.empty()) return {};
+    auto const sum_of = [](machine_versions const& all) {
+      std::uint32_t sum = 0;
+      for (machine_version const& each : all) sum += each.rules;
+      return sum;
+    };
+    std::vector<node_program> nodes;
+    for (node_id const id : met) {
+      machine_versions versions = (id == self_ ? own_ : peers_.at(id)).versions;
+      if (versions.empty()) continue;
+      keep_retired_calls(versions);
+      nodes.push_back({id.value, sum_of(versions), !extends(history_->required.versions, versions),
+                       id == self_ ? holds_upgrades_ : versions.front().is_held()});
+    }
+    return upgrade_of(sum_of(history_->required.versions), std::move(nodes), members);
+  }
+
   void set_history(machine_history history) {
     history_ = std::move(history);
     if (!are_same(history_->original, own_))
       original_ = std::make_shared<machine_versions const>(history_->original.versions);
   }
-  void require(machine_program const& newer) {
+  void require(machine_program const& newer, bool takes_names) {
     machine_versions const& before = history_->required.versions;
-    if (!extends(newer.versions, before) || extends(before, newer.versions)) return;
+    if (!extends(newer.versions, before)) return;
+    bool const rises = !extends(before, newer.versions);
+    if (!rises && (!takes_names || records(before, newer.versions))) return;
     history_->required = newer;
-    has_risen_ = true;
+    has_risen_ = has_risen_ || rises;
     save();
   }
 
@@ -258,9 +328,12 @@ class machine_agreement {
   std::shared_ptr<machine_versions const> original_;
   std::map<node_id, machine_program> peers_;  // as last connected
   version_goal goal_;
+  std::map<node_id, peer_schemas> schemas_;
+  upgrade_status upgrade_;
+  upgrade_log upgrades_;
   bool has_risen_ = false;
+  bool holds_upgrades_ = false;
+  bool is_finalized_ = false;
 };
 
 }  // namespace synod::inline SYNOD_ABI::runtime::sharding
-
-#include "synod/base/detail/restore_macros.inc"

@@ -2,8 +2,6 @@
 // What a node stores about itself and its cluster, and which peers it admits.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
@@ -15,8 +13,9 @@
 #include <utility>
 #include <vector>
 
-#include "synod/base/abi.hpp"
-#include "synod/hash/xxh3.hpp"
+#include "synod/base/detail/abi.hpp"
+#include "synod/hash/detail/xxh3.hpp"
+#include "synod/runtime/node/memory_plan.hpp"
 #include "synod/runtime/shard/base/group_storage.hpp"
 #include "synod/runtime/shard/base/placement.hpp"
 #include "synod/runtime/shard/base/shard_map.hpp"
@@ -24,7 +23,7 @@
 #include "synod/runtime/shard/network/machine_agreement.hpp"
 #include "synod/runtime/shard/protocol/mesh_link.hpp"
 #include "synod/runtime/shard/recovery/execute_plan.hpp"
-#include "synod/service/sharded_options.hpp"
+#include "synod/service/detail/sharded_options.hpp"
 
 namespace synod::inline SYNOD_ABI::runtime::sharding {
 
@@ -117,8 +116,7 @@ class node_identity {
   bool is_listening() const {
     return needs_all() && !is_bootstrapped_ && !has_listened_ &&
            adapters::detail::is_directory(options_.data) &&
-           SYNOD_MUTANT(cluster_of_one_serves_at_once,
-                        !first_map_->nodes[0].address.ends_with(":0"), false);
+           !first_map_->nodes[0].address.ends_with(":0");
   }
   bool end_listening() {
     has_listened_ = true;
@@ -201,7 +199,7 @@ class node_identity {
     if (peer == node_id{}) return mesh_refusal("this is a peer port; use the `clients` address");
     if (auto const wrong = adapters::judge(theirs.peer, hello(peer).peer.from, {}, anybody))
       return mesh_refusal(adapters::to_text(*wrong));
-    if (SYNOD_MUTANT(mesh_admits_lost_node, is_lost(peer), false)) {
+    if (is_lost(peer)) {
       return mesh_refusal(
           "a forced recovery has given up " + node_text(peer) + "; replace it under a new ID",
           adapters::hello_refusal::another_incarnation);
@@ -228,9 +226,8 @@ class node_identity {
   /// Whether this node must stop: one of its initial nodes has never been part of its bootstrap,
   /// and serves another history. Together with others, this node would serve empty shards.
   bool yields_to(node_id peer, adapters::peer_refusal const& why) const {
-    return SYNOD_MUTANT(stray_shards_keep_serving,
-                        why.why == adapters::hello_refusal::another_history, false) &&
-           ledger().is_initial(peer) && !ledger().disks.contains(peer);
+    return why.why == adapters::hello_refusal::another_history && ledger().is_initial(peer) &&
+           !ledger().disks.contains(peer);
   }
 
   /// If this node's recovery rests on a map that lacks this survivor, it fences this node, and
@@ -238,8 +235,7 @@ class node_identity {
   std::optional<std::string> fence_if_overlooked(mesh_hello const& theirs) {
     node_id const peer = theirs.peer.from.node;
     if (theirs.peer.from.cluster != options_.cluster ||
-        theirs.shard.settings.origin != stored_.settings.origin ||
-        SYNOD_MUTANT(recovery_overlooks_survivors, !recovery_.is_rival(theirs), true) ||
+        theirs.shard.settings.origin != stored_.settings.origin || !recovery_.is_rival(theirs) ||
         map_->find(peer) != nullptr || is_removed(peer) || is_lost(peer))
       return std::nullopt;
     lost_.push_back(peer);
@@ -364,6 +360,12 @@ class node_identity {
     shard_map first;
     if (auto const failed = initial_map(peers, options_.shards, options_.replicas, first))
       return service_error(std::string{"peers: "} + failed->what());
+    runtime::memory_plan memory{options_.memory_bytes};
+    std::uint64_t replicas = 0;
+    for (group_id shard = 0; shard < first.shards(); ++shard)
+      replicas += first.replica_on(shard, self_) != node_id{} ? 1U : 0U;
+    memory.fit_replicas(replicas);
+    if (auto failed = memory.failure()) return failed;
     storage_.put_record("probation", mesh_bytes(true));
     first_map_ = std::move(first);
     std::vector<std::byte> const encoded = encode_map(*first_map_);
@@ -416,7 +418,7 @@ class node_identity {
   bool needs_all() const { return options_.bootstrap != bootstrap_policy::majority && first_map_; }
   bool is_on_probation() const {
     auto const stored = decode<bool>(storage_.record("probation"));
-    return SYNOD_MUTANT(new_cluster_ignores_survivors, stored && *stored, false);
+    return stored && *stored;
   }
   bool knows_a_majority() const {
     return 2 * ledger().initial_disks() > ledger().initial_nodes.size();
@@ -425,9 +427,7 @@ class node_identity {
     save();
     bool const knows_all =
         ledger().initial_disks() == ledger().initial_nodes.size() && !is_listening();
-    if (SYNOD_MUTANT(shards_bootstrap_with_a_majority, needs_all(), false) ? knows_all
-                                                                           : knows_a_majority())
-      is_bootstrapped_ = true;
+    if (needs_all() ? knows_all : knows_a_majority()) is_bootstrapped_ = true;
     storage_.put_record("served", mesh_bytes(is_bootstrapped_));
     return storage_.sync().code == errc::ok;
   }
@@ -457,5 +457,3 @@ class node_identity {
 };
 
 }  // namespace synod::inline SYNOD_ABI::runtime::sharding
-
-#include "synod/base/detail/restore_macros.inc"

@@ -5,8 +5,6 @@
 // other answers with its own on only one connection, which settles simultaneous dials.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <map>
 #include <memory>
 #include <optional>
@@ -15,7 +13,7 @@
 #include <variant>
 #include <vector>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/runtime/shard/network/node_identity.hpp"
 
 namespace synod::inline SYNOD_ABI::runtime::sharding {
@@ -296,6 +294,7 @@ class node_mesh final : private runtime::link_protocol {
       }
       return false;
     }
+    if (!identity_.may_serve()) identity_.machines().follow_nameless_origin(*link.machine);
     if (auto const verdict = identity_.machines().check(link.peer, *link.machine)) {
       reject(link, mesh_refusal(verdict->why, adapters::hello_refusal::another_machine));
       if (verdict->stops_this_node) events_.on_fatal(failure_kind::option, verdict->why);
@@ -332,5 +331,3 @@ class node_mesh final : private runtime::link_protocol {
 };
 
 }  // namespace synod::inline SYNOD_ABI::runtime::sharding
-
-#include "synod/base/detail/restore_macros.inc"

@@ -4,8 +4,6 @@
 // Nodes announce the version of their map. A node that is behind fetches the map from one peer.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <algorithm>
 #include <cstdint>
 #include <map>
@@ -15,14 +13,16 @@
 #include <utility>
 #include <variant>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
+#include "synod/runtime/node/cluster_clock.hpp"
 #include "synod/runtime/node/memory_plan.hpp"
 #include "synod/runtime/shard/base/checked_options.hpp"
+#include "synod/runtime/shard/calls/described_requests.hpp"
 #include "synod/runtime/shard/calls/shard_router.hpp"
 #include "synod/runtime/shard/network/node_mesh.hpp"
 #include "synod/runtime/shard/network/recovery_exchange.hpp"
 #include "synod/runtime/shard/network/shard_clients.hpp"
-#include "synod/service/sharded_metrics.hpp"
+#include "synod/service/detail/sharded_metrics.hpp"
 
 namespace synod::inline SYNOD_ABI::runtime::sharding {
 
@@ -61,11 +61,13 @@ class node_network final : private mesh_events, private router_links, private se
     if (auto const failed = mesh_.listen(at.listen)) return blame(at.listen_option, *failed);
     if (auto const failed = at.clients ? clients_.listen(*at.clients, options_) : std::nullopt)
       return blame("clients", *failed);
+    if (options_.holds_upgrades) identity_.machines().hold_upgrades();
     if (auto failed = identity_.open(at.peers, machine_, node_.driver().random_bits()))
       return failed;
     clients_.set_address(identity_.self(), at.advertised_clients);
     mesh_.start(at.peers, at.advertised_clients);
     recovery_.start();
+    if (machine_.uses_dates) read_clock();
     check_cluster();
     router_->on_new_routes();
     return std::nullopt;
@@ -89,6 +91,8 @@ class node_network final : private mesh_events, private router_links, private se
 
   bootstrap_limits const& first_limits() const noexcept { return identity_.first_limits(); }
   machine_agreement const& machines() const noexcept { return identity_.machines(); }
+  void finalize_upgrade() { identity_.machines().finalize(), check_machines(); }
+  cluster_clock const& clock() const noexcept { return clock_; }
   std::uint64_t cluster_id() const { return identity_.cluster_id(); }
   std::uint64_t origin() const noexcept { return identity_.origin(); }
   bool must_claim_id() const { return identity_.must_claim_id(); }
@@ -119,6 +123,11 @@ class node_network final : private mesh_events, private router_links, private se
   }
 
   bool is_up(node_id node) const { return node == identity_.self() || peers_.contains(node); }
+  /// How many peers a node that `is_up` is connected to. One that has not said so counts like this.
+  std::size_t reach(node_id node) const {
+    auto const found = peers_.find(node);
+    return found != peers_.end() ? found->second.reach.value_or(peers_.size()) : peers_.size();
+  }
   /// The newest that the node knows; 0 while it is down.
   std::uint32_t protocol_of(node_id node) const {
     return node == identity_.self() ? protocol_version : mesh_.protocol_of(node);
@@ -182,11 +191,13 @@ class node_network final : private mesh_events, private router_links, private se
     progress_notice sent;
     bootstrap_notice bootstrap;  // as last sent
     bool has_ledger = false;     // as of the time when this node began to serve, or later
+    std::optional<std::size_t> reach;
   };
 
   void close() {
     is_closed_ = true;
     tick_.cancel();
+    next_reading_.cancel();
     recovery_.stop();
     mesh_.stop();
     clients_.stop();
@@ -202,6 +213,35 @@ class node_network final : private mesh_events, private router_links, private se
     restore_notice const own = stored_restore(storage_);
     if (own.era_floor != 0 && protocol_of(to) >= one_history_version)
       mesh_.link_to(to)->send_notice(own);
+  }
+
+  void read_clock() {
+    clock_.note(identity_.self(), node_.driver().unix_ms(), node_.now());
+    if (std::string const why =
+            clock_.take_warning(identity_.self(), host_.latest_date(), node_.now());
+        !why.empty())
+      log_.report("warning: " + why);
+    for (auto const& each : peers_) send_clock(each.first);
+    next_reading_.set(node_.now() + cluster_clock::interval);
+  }
+  void send_clock(node_id to) {
+    if (protocol_of(to) >= evolution_version)
+      mesh_.send_notice(to, clock_notice{node_.driver().unix_ms()});
+  }
+  void on_clock(node_id from, clock_notice const& theirs) {
+    // A program without a calendar sends its clock only to one that needs it.
+    if (!machine_.uses_dates) return send_clock(from);
+    std::size_t const before = clock_.readings();
+    clock_.note(from, theirs.unix_ms, node_.now());
+    if (before < 2) host_.on_upgraded();  // a version may have waited for the date
+  }
+
+  void share_reach() {
+    reach_notice const own{static_cast<std::uint32_t>(peers_.size())};
+    for (auto const& each : peers_) {
+      if (protocol_of(each.first) >= one_history_version) mesh_.send_notice(each.first, own);
+    }
+    host_.on_reach();
   }
 
   void check_machines() {
@@ -351,6 +391,7 @@ class node_network final : private mesh_events, private router_links, private se
     peers_[id] = {};
     recovery_.on_up(id);
     send_restore(id);
+    if (machine_.uses_dates) send_clock(id);
     share_ledger();
     if (space_) mesh_.send_notice(id, *space_);
     clients_.set_address(id, client_address);
@@ -360,6 +401,7 @@ class node_network final : private mesh_events, private router_links, private se
     router_->on_new_routes();
     check_cluster();
     host_.on_peer_up(id);
+    share_reach();
   }
 
   void on_down(node_id id) override {
@@ -374,6 +416,7 @@ class node_network final : private mesh_events, private router_links, private se
     server_.on_disconnect(id.value);
     router_->on_disconnect(id);
     host_.on_peer_down(id);
+    share_reach();
   }
 
   std::optional<error> on_frame(node_id from, runtime::frame_kind kind, byte_view body) override {
@@ -409,6 +452,11 @@ class node_network final : private mesh_events, private router_links, private se
       if (!recovery_.receive(from, *news)) return unexpected_frame;
     } else if (auto const* const restore = std::get_if<restore_notice>(&notice)) {
       share_restore(*restore);
+    } else if (auto const* const reading = std::get_if<clock_notice>(&notice)) {
+      on_clock(from, *reading);
+    } else if (auto const* const links = std::get_if<reach_notice>(&notice)) {
+      peers_.at(from).reach = links->peers;
+      host_.on_reach();
     } else {
       return unexpected_frame;
     }
@@ -451,7 +499,8 @@ class node_network final : private mesh_events, private router_links, private se
     note_activity();  // a shard with one replica sends no consensus messages
     if (to == options_.id) return on_call(identity_.self(), record);
     mesh_link* const link = link_to(to);
-    return link != nullptr && link->send_call(record);
+    return link != nullptr && send_described(*link, record, machines().schemas_of({to}),
+                                             [&](call_record const& own) { on_call({to}, own); });
   }
   node_id next_hop(node_id target) override { return is_up(target) ? target : node_id{}; }
   node_id local_reader(group_id group) const override {
@@ -485,9 +534,9 @@ class node_network final : private mesh_events, private router_links, private se
   node_id fetching_from_;
   bool was_active_ = false;  // since the mark was last raised
   bool is_closed_ = false;
+  cluster_clock clock_;
   runtime::alarm_queue::alarm tick_;
+  runtime::alarm_queue::alarm next_reading_{node_, [this] { read_clock(); }};
 };
 
 }  // namespace synod::inline SYNOD_ABI::runtime::sharding
-
-#include "synod/base/detail/restore_macros.inc"

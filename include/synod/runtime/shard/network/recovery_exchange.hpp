@@ -3,8 +3,6 @@
 // aftermath.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <functional>
 #include <optional>
 #include <set>
@@ -12,7 +10,7 @@
 #include <utility>
 #include <vector>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/runtime/node/alarm_queue.hpp"
 #include "synod/runtime/shard/network/node_mesh.hpp"
 #include "synod/runtime/shard/recovery/recovery_agreement.hpp"
@@ -132,5 +130,3 @@ class recovery_exchange {
 };
 
 }  // namespace synod::inline SYNOD_ABI::runtime::sharding
-
-#include "synod/base/detail/restore_macros.inc"

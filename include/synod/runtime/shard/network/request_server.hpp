@@ -2,15 +2,13 @@
 // Passes requests to the local groups, or relays them for a client that cannot reach the leader.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <memory>
 #include <vector>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/machine/sessions.hpp"
 #include "synod/runtime/node/client_guard.hpp"
 #include "synod/runtime/shard/base/node_view.hpp"
@@ -187,5 +185,3 @@ class request_server {
 };
 
 }  // namespace synod::inline SYNOD_ABI::runtime::sharding
-
-#include "synod/base/detail/restore_macros.inc"

@@ -2,13 +2,12 @@
 // The `access_rules` of one group of a sharded service.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
+#include <algorithm>
 #include <cstdint>
 #include <string>
 #include <variant>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/runtime/calls/call_catalog.hpp"
 #include "synod/runtime/node/access_rules.hpp"
 #include "synod/runtime/shard/base/node_view.hpp"
@@ -24,6 +23,7 @@ class shard_access final : public runtime::access_rules {
       : host_(host), calls_(calls), group_(group), is_query_(is_query) {}
 
   std::string describe(byte_view request) const override {
+    if (group_ == metadata_group && finalizes(request)) return "finalize_upgrade";
     if (group_ == metadata_group) return notes_restore(request) ? "restore" : change_in(request);
     std::string names;
     adapted_request(request, [&](byte_view call) {
@@ -38,9 +38,10 @@ class shard_access final : public runtime::access_rules {
 
  private:
   bool is_administrative(byte_view request) const override {
-    return group_ == metadata_group ? !is_query_ || notes_restore(request)
+    return group_ == metadata_group ? !is_query_ || notes_restore(request) || finalizes(request)
                                     : host_.is_administrative(request);
   }
+  static bool finalizes(byte_view request) { return std::ranges::equal(request, finalize_query); }
   static bool notes_restore(byte_view request) {
     return !request.empty() && request[0] == restore_query;
   }
@@ -70,5 +71,3 @@ class shard_access final : public runtime::access_rules {
 };
 
 }  // namespace synod::inline SYNOD_ABI::runtime::sharding
-
-#include "synod/base/detail/restore_macros.inc"

@@ -2,8 +2,6 @@
 // A sharded node's side of its client protocol, on a `client_port`.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <cstddef>
 #include <cstdint>
 #include <memory>
@@ -13,12 +11,12 @@
 #include <variant>
 #include <vector>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/runtime/node/client_port.hpp"
 #include "synod/runtime/shard/network/request_server.hpp"
 #include "synod/runtime/shard/network/sharded_identity.hpp"
 #include "synod/runtime/shard/protocol/mesh_link.hpp"
-#include "synod/service/sharded_options.hpp"
+#include "synod/service/detail/sharded_options.hpp"
 
 namespace synod::inline SYNOD_ABI::runtime::sharding {
 
@@ -155,5 +153,3 @@ class shard_clients final : private runtime::client_codec {
 };
 
 }  // namespace synod::inline SYNOD_ABI::runtime::sharding
-
-#include "synod/base/detail/restore_macros.inc"

@@ -2,11 +2,9 @@
 // The `cluster_identity` of a sharded node, and its record of a restore.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <cstdint>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/runtime/node/cluster_identity.hpp"
 #include "synod/runtime/shard/network/node_identity.hpp"
 
@@ -44,5 +42,3 @@ inline runtime::cluster_identity identity_of(node_identity const& node,
 }
 
 }  // namespace synod::inline SYNOD_ABI::runtime::sharding
-
-#include "synod/base/detail/restore_macros.inc"

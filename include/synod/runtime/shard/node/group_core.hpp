@@ -5,11 +5,9 @@
 // replicated time and the machine's deadlines are not affected by sleep.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <optional>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/raft/core.hpp"
 #include "synod/runtime/shard/log/group_log.hpp"
 
@@ -80,5 +78,3 @@ class group_core : public raft::core<raft_on_group_log> {
 };
 
 }  // namespace synod::inline SYNOD_ABI::runtime::sharding
-
-#include "synod/base/detail/restore_macros.inc"

@@ -5,8 +5,6 @@
 // `sleep_signal` (u8), `raft::message`, the number of entries (u32), and length-prefixed bytes.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <array>
 #include <cstddef>
 #include <cstdint>
@@ -14,8 +12,8 @@
 #include <utility>
 #include <vector>
 
-#include "synod/base/abi.hpp"
 #include "synod/base/compiler.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/consensus/payload.hpp"
 #include "synod/raft/description.hpp"
 #include "synod/reflect/decode.hpp"
@@ -145,5 +143,3 @@ class group_outbox {
 };
 
 }  // namespace synod::inline SYNOD_ABI::runtime::sharding
-
-#include "synod/base/detail/restore_macros.inc"

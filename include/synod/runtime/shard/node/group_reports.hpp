@@ -2,8 +2,6 @@
 // Log lines and metrics that name the shard, at a volume that suits thousands of groups.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
@@ -13,7 +11,7 @@
 #include <string_view>
 #include <utility>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/runtime/shard/node/shard_replica.hpp"
 #include "synod/service/detail/node_metrics.hpp"
 
@@ -102,6 +100,8 @@ inline void write_replicas(detail::metrics_writer& out,
   each("shard_term", "This replica's term.", [](group g) { return g.raft_state().term.value; });
   each("shard_applied_index", "Last entry that this replica has applied.",
        [](group g) { return g.replica().applied().value; });
+  each("shard_uncommitted_entries", "Entries that this leader has not committed; 0 on a follower.",
+       [](group g) { return g.uncommitted_entries(); });
   each("shard_log_bytes", "Memory of this replica's log entries.",
        [](group g) { return g.log_bytes(); });
   each("shard_state_bytes", "Size of this replica's last snapshot.",
@@ -109,5 +109,3 @@ inline void write_replicas(detail::metrics_writer& out,
 }
 
 }  // namespace synod::inline SYNOD_ABI::runtime::sharding
-
-#include "synod/base/detail/restore_macros.inc"

@@ -2,19 +2,18 @@
 // What the replicas of a sharded node need from the rest of the node.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <memory>
 #include <string>
 
-#include "synod/base/abi.hpp"
-#include "synod/replica/answer.hpp"
+#include "synod/base/detail/abi.hpp"
+#include "synod/replica/detail/answer.hpp"
+#include "synod/runtime/node/cluster_clock.hpp"
 #include "synod/runtime/node/space_rules.hpp"
 #include "synod/runtime/shard/base/machine_program.hpp"
 #include "synod/runtime/shard/base/node_views.hpp"
 #include "synod/runtime/shard/machine/group_machine.hpp"
 #include "synod/runtime/wire/link_lanes.hpp"
-#include "synod/service/service_options.hpp"
+#include "synod/service/detail/service_options.hpp"
 
 namespace synod::inline SYNOD_ABI::runtime::sharding {
 
@@ -26,6 +25,10 @@ class host_port : public group_observer {
   /// Until it does, the node creates no replica.
   virtual bool owns_its_id() const { return true; }
   virtual version_goal const& wanted_version() const = 0;
+  virtual cluster_clock const& clock() const {
+    static cluster_clock const unknown;
+    return unknown;
+  }
   virtual bool send(node_id, runtime::lane, byte_view batch) = 0;
   /// Null unless the node is connected.
   virtual runtime::link_lanes const* link_to(node_id) const { return nullptr; }
@@ -45,5 +48,3 @@ class host_port : public group_observer {
 };
 
 }  // namespace synod::inline SYNOD_ABI::runtime::sharding
-
-#include "synod/base/detail/restore_macros.inc"

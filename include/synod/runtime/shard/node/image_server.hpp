@@ -5,8 +5,6 @@
 // covers all shards that are locked here, and only one shard is encoded at a time.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
@@ -17,7 +15,7 @@
 #include <utility>
 #include <vector>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/runtime/node/alarm_queue.hpp"
 #include "synod/runtime/shard/backup/backup_records.hpp"
 #include "synod/runtime/shard/base/frozen_states.hpp"
@@ -106,7 +104,7 @@ class image_server {
                                     std::optional<shard_machine>& copy) {
     for (auto const& [id, open] :
          static_cast<shard_state const&>(state.state()).transactions().open) {
-      if (SYNOD_MUTANT(backup_keeps_prepared_effects, open.prepared.empty(), true)) continue;
+      if (open.prepared.empty()) continue;
       (copy ? *copy : copy.emplace(contents_of(state))).finish({}, id, open.prepared, false);
     }
     return (copy ? *copy : contents_of(state)).user();
@@ -217,5 +215,3 @@ class image_server {
 };
 
 }  // namespace synod::inline SYNOD_ABI::runtime::sharding
-
-#include "synod/base/detail/restore_macros.inc"

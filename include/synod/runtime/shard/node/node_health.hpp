@@ -5,16 +5,13 @@
 // out, and with them the shards that work.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <string>
 #include <vector>
 
-#include "synod/base/abi.hpp"
-#include "synod/base/mutant.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/runtime/node/degradation.hpp"
 #include "synod/runtime/shard/base/cluster_health.hpp"
 #include "synod/runtime/shard/network/node_network.hpp"
@@ -50,7 +47,7 @@ class node_health {
 
   /// Empty if the node is ready.
   std::string unready(duration election_timeout, instant now) const {
-    if (SYNOD_MUTANT(ready_without_majority, 2 * seen_.unavailable.size() > map_.shards(), false)) {
+    if (2 * seen_.unavailable.size() > map_.shards()) {
       return "not connected to a majority for " + std::to_string(seen_.unavailable.size()) +
              " of " + std::to_string(map_.shards()) + " shards, such as " +
              group_label(seen_.unavailable.front());
@@ -156,5 +153,3 @@ class node_health {
 };
 
 }  // namespace synod::inline SYNOD_ABI::runtime::sharding
-
-#include "synod/base/detail/restore_macros.inc"

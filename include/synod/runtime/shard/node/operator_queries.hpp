@@ -2,15 +2,13 @@
 // The queries that a node answers itself, for tools.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <algorithm>
 #include <cstddef>
 #include <optional>
 #include <variant>
 #include <vector>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/runtime/shard/base/node_view.hpp"
 #include "synod/runtime/shard/map/metadata_calls.hpp"
 #include "synod/runtime/shard/node/node_health.hpp"
@@ -47,6 +45,8 @@ class operator_queries {
     if (!host_.leads(group)) return std::nullopt;
     if (std::ranges::equal(query, leader_query)) return to_bytes(true, self_, versions_);
     if (group == metadata_group) {
+      if (std::ranges::equal(query, finalize_query))
+        return network_.finalize_upgrade(), to_bytes(true);
       if (!query.empty() && query[0] == restore_query) {
         auto const news = decode<restore_notice>(query.subspan(1));
         if (news) network_.share_restore(*news);
@@ -94,6 +94,10 @@ class operator_queries {
         all.protocols.emplace_back(each.id, network_.protocol_of(each.id));
     }
     all.shortage = health.shortage();
+    all.upgrade = network_.machines().upgrade();
+    all.original.versions =
+        network_.machines().original() ? *network_.machines().original() : versions_;
+    all.original.is_left = !network_.machines().goal().is_original;
     return all;
   }
   std::vector<prepared_part> prepared(group_id shard, list_prepared const& wanted) const {
@@ -134,5 +138,3 @@ class operator_queries {
 };
 
 }  // namespace synod::inline SYNOD_ABI::runtime::sharding
-
-#include "synod/base/detail/restore_macros.inc"

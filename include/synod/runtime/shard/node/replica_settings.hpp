@@ -2,23 +2,20 @@
 // What the options of a sharded node mean for its replicas.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <span>
 #include <string>
 
-#include "synod/base/abi.hpp"
-#include "synod/base/mutant.hpp"
-#include "synod/replica/options.hpp"
+#include "synod/base/detail/abi.hpp"
+#include "synod/replica/detail/options.hpp"
 #include "synod/runtime/node/memory_plan.hpp"
 #include "synod/runtime/shard/base/group_storage.hpp"
 #include "synod/runtime/shard/log/group_log.hpp"
 #include "synod/runtime/shard/log/node_records.hpp"
 #include "synod/runtime/shard/machine/group_machine.hpp"
-#include "synod/service/sharded_options.hpp"
+#include "synod/service/detail/sharded_options.hpp"
 
 namespace synod::inline SYNOD_ABI::runtime::sharding {
 
@@ -30,7 +27,7 @@ inline replica_options replica_settings(sharded_options const& options, std::siz
   chosen.max_batch_bytes = max_proposal_bytes;
   // With several shards, a caller's next command is unlikely to be for the same one.
   if (shards > 1) chosen.batch_delay = {};
-  chosen.logs_initial_state = SYNOD_MUTANT(shard_initial_state_is_local, true, false);
+  chosen.logs_initial_state = true;
   chosen.answer_timeout = seconds(2);
   chosen.max_apply_entries = 10'000;
   chosen.snapshot_entries = options.snapshot_entries;
@@ -68,5 +65,3 @@ inline maybe_error check_stored_size(sharded_options const& options, group_stora
 }
 
 }  // namespace synod::inline SYNOD_ABI::runtime::sharding
-
-#include "synod/base/detail/restore_macros.inc"

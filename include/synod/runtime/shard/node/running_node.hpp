@@ -2,8 +2,6 @@
 // Puts a sharded node together: network, replicas, control plane and transaction resolver.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <algorithm>
 #include <memory>
 #include <optional>
@@ -12,7 +10,7 @@
 #include <utility>
 #include <vector>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/runtime/node/initial_state_check.hpp"
 #include "synod/runtime/shard/log/bootstrap_replicas.hpp"
 #include "synod/runtime/shard/map/control_plane.hpp"
@@ -81,7 +79,9 @@ class running_node final : public shard_node, network_host, host_port {
     out.add("relayed_total", "Requests relayed for clients without a direct connection.",
             all.relayed);
     if (network_.map() != nullptr) node_health{network_, host_}.add_metrics(out);
+    write_readiness(out, unready());
     detail::write_cluster_id(out, network_.cluster_id());
+    write_upgrade(out, network_.machines().upgrade(), options_.id);
     host_.add_metrics(out);
     out.add("backups", "Backups for which this node keeps a frozen state.", images_.size());
     load_metrics load = host_.load();
@@ -143,7 +143,8 @@ class running_node final : public shard_node, network_host, host_port {
                                                            : std::nullopt;
                          },
                          [this](bool is_granted) { network_.on_claim(is_granted); },
-                         [this] { return network_.recovery().history().map_version; }},
+                         [this] { return network_.recovery().history().map_version; },
+                         [this](node_id peer) { return network_.reach(peer); }},
                      options_.max_moves);
   }
   /// The network may be on the call stack, so it stops later.
@@ -169,6 +170,9 @@ class running_node final : public shard_node, network_host, host_port {
     if (control_) control_->on_peer_up(peer);
   }
   void on_peer_down(node_id peer) override { host_.on_peer_change(peer); }
+  void on_reach() override {
+    if (control_) control_->on_reach();
+  }
   std::optional<error> on_peer_frame(node_id from, byte_view batch) override {
     error const bad = host_.receive(from, batch);
     return bad.code == errc::ok ? std::nullopt : std::optional{bad};
@@ -196,7 +200,8 @@ class running_node final : public shard_node, network_host, host_port {
   void on_space(node_id from, space_notice const& theirs) override {
     host_.on_space(from, {theirs.quota, theirs.headroom});
   }
-  void on_upgraded() override { host_.on_upgraded(); }
+  std::uint64_t latest_date() const override { return host_.latest_date(); }
+  void on_upgraded() override { host_.on_upgraded(network_.machines().original()); }
   void on_storage_write() override { host_.request_turn(); }
 
   // --- host_port ---
@@ -221,6 +226,7 @@ class running_node final : public shard_node, network_host, host_port {
   }
   bool owns_its_id() const override { return !network_.must_claim_id(); }
   version_goal const& wanted_version() const override { return network_.machines().goal(); }
+  cluster_clock const& clock() const override { return network_.clock(); }
   bool is_up(node_id peer) const override { return network_.is_up(peer); }
   bool send(node_id to, runtime::lane which, byte_view batch) override {
     return network_.send(to, which, batch);
@@ -266,5 +272,3 @@ std::unique_ptr<shard_node> make_shard_node(node_environment environment, shard_
 }
 
 }  // namespace synod::inline SYNOD_ABI::runtime::sharding
-
-#include "synod/base/detail/restore_macros.inc"

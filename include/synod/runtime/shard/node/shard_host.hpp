@@ -3,8 +3,6 @@
 // sends their messages in batches, and flushes the shared log once in each turn.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
@@ -17,7 +15,7 @@
 #include <utility>
 #include <vector>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/runtime/calls/outstanding_calls.hpp"
 #include "synod/runtime/node/alarm_queue.hpp"
 #include "synod/runtime/node/rejection_ledger.hpp"
@@ -30,8 +28,8 @@
 #include "synod/runtime/shard/node/host_port.hpp"
 #include "synod/runtime/shard/node/replica_settings.hpp"
 #include "synod/runtime/shard/node/snapshot_transfers.hpp"
-#include "synod/service/sharded_options.hpp"
-#include "synod/wire/byte_buffer.hpp"
+#include "synod/service/detail/sharded_options.hpp"
+#include "synod/wire/detail/byte_buffer.hpp"
 
 namespace synod::inline SYNOD_ABI::runtime::sharding {
 
@@ -105,8 +103,7 @@ class shard_host final : public hosted_groups, group_owner, runtime::host_enviro
     instant const now = node_.now();
     for (auto const& group : slots_) {
       if (!group || !group->on_peer_change(peer, now)) continue;
-      if (SYNOD_MUTANT(lost_digests_are_forgotten, is_up(peer), false))
-        host_.check.connected(*group, peer);
+      if (is_up(peer)) host_.check.connected(*group, peer);
       touch(*group);
     }
   }
@@ -117,9 +114,13 @@ class shard_host final : public hosted_groups, group_owner, runtime::host_enviro
   }
   bool is_disk_full(node_id node) const { return host_.space.is_disk_full(node); }
 
-  /// `host_port::wanted_version` has changed.
-  void on_upgraded() {
-    host_.groups.for_each([this](shard_replica& group) { touch(group); });
+  /// `host_port::wanted_version` has changed. So has `original`, if the bootstrap has met a node of
+  /// an earlier release.
+  void on_upgraded(std::shared_ptr<machine_versions const> const& original) {
+    host_.groups.for_each([&](shard_replica& group) {
+      const_cast<group_state&>(group.state()).set_original(original);
+      touch(group);
+    });
   }
 
   void propose(group_id id, ticket request, payload entries, flow_id flow = {}) {
@@ -132,9 +133,13 @@ class shard_host final : public hosted_groups, group_owner, runtime::host_enviro
     // The sender repeats them, as during an election.
     if (must_wait(entries, group->state().user())) return respond(refused(refusal::not_leader));
     byte_string const adapted = adapter_(entries, group->state().user());
+    if (adapter_.has_described && !has_left_old_releases())
+      return respond(refused(refusal::not_leader));
     if (!adapted.empty())
       entries = fitting_prefix({adapted, entries.entries}, max_proposal_bytes, respond);
-    auto const is_allowed = [&](byte_view call) { return group->state().allowed_when_full(call); };
+    auto const is_allowed = [&](byte_view call) {
+      return group->state().allowed_when_full(call, host_.space.has_reserve());
+    };
     entries = host_.space.admit(*group, request, entries, is_allowed, respond);
     entries = host_.space.pace(*group, request, entries, flow, is_allowed, respond);
     host_.set_busy(*group, true);
@@ -146,7 +151,8 @@ class shard_host final : public hosted_groups, group_owner, runtime::host_enviro
     shard_replica* const group = wake(id, now);
     if (group == nullptr || !(group->leads() || as_follower)) return redirect(group, request);
     follower_reads_ += group->leads() ? 0 : 1;
-    group->replica().query_until_cancelled(request, bytes, now, flow);
+    byte_string const adapted = adapter_.query(bytes, group->state().user());
+    group->replica().query_until_cancelled(request, adapted.empty() ? bytes : adapted, now, flow);
   }
   bool serves_reads(group_id id) const {
     return !is_stopped_ && find(id) != nullptr && at(id).serves_reads();
@@ -210,6 +216,13 @@ class shard_host final : public hosted_groups, group_owner, runtime::host_enviro
   /// The causes that concern the whole node; empty if there is none.
   std::string unready() const { return host_.unready(node_.now()); }
 
+  std::uint64_t latest_date() const {
+    std::uint64_t latest = 0;
+    for (auto const& group : slots_) {
+      if (group) latest = std::max(latest, group->replica().machine().unix_ms());
+    }
+    return latest;
+  }
   limit_metrics limits() const { return host_.space.metrics(); }
   load_metrics load() const noexcept { return host_.load(); }
   void add_metrics(detail::metrics_writer& out) const {
@@ -298,12 +311,11 @@ class shard_host final : public hosted_groups, group_owner, runtime::host_enviro
     group_id const id = message.group;
     if (is_stopped_ || index_of(id) >= slots_.size()) return nullptr;
     if (replica_of(id) == message.to) return find(id);
-    node_id const last =
-        SYNOD_MUTANT(tombstone_is_ignored, storage_.replica_of(id), replica_of(id));
+    node_id const last = storage_.replica_of(id);
     bool const is_from_leader = message.body.type == raft::message_type::append ||
                                 message.body.type == raft::message_type::snapshot;
     if (!is_from_leader || generation_of(message.to) <= generation_of(last)) return nullptr;
-    if (SYNOD_MUTANT(unclaimed_id_gets_replicas, !port_.owns_its_id(), false)) return nullptr;
+    if (!port_.owns_its_id()) return nullptr;
     if (id != metadata_group && is_disk_full({options_.id})) return nullptr;
     remove(id);
     note("created a replica of", id);
@@ -316,6 +328,10 @@ class shard_host final : public hosted_groups, group_owner, runtime::host_enviro
   }
   void on_progress(group_id id) override { touch(at(id)); }
   instant now() const override { return node_.now(); }
+  cluster_clock const& clock() const override { return port_.clock(); }
+  bool has_left_old_releases() const override {
+    return port_.wanted_version().has_left_old_releases();
+  }
   std::unique_ptr<runtime::state_hasher<group_machine>> make_hasher() override {
     return workers_.hasher ? workers_.hasher()
                            : std::make_unique<runtime::state_hasher<group_machine>>();
@@ -492,5 +508,3 @@ class shard_host final : public hosted_groups, group_owner, runtime::host_enviro
 };
 
 }  // namespace synod::inline SYNOD_ABI::runtime::sharding
-
-#include "synod/base/detail/restore_macros.inc"

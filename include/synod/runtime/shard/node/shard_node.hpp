@@ -2,11 +2,9 @@
 // One node of a sharded service, without I/O. running_node.hpp has the implementation.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <memory>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/runtime/node/node.hpp"
 #include "synod/runtime/shard/base/group_storage.hpp"
 #include "synod/runtime/shard/base/machine_program.hpp"
@@ -14,8 +12,8 @@
 #include "synod/runtime/shard/base/shard_calls.hpp"
 #include "synod/runtime/shard/node/shard_workers.hpp"
 #include "synod/runtime/shard/protocol/network_ports.hpp"
-#include "synod/service/sharded_metrics.hpp"
-#include "synod/service/sharded_options.hpp"
+#include "synod/service/detail/sharded_metrics.hpp"
+#include "synod/service/detail/sharded_options.hpp"
 
 namespace synod::inline SYNOD_ABI::runtime::sharding {
 
@@ -43,5 +41,3 @@ template <class Node = running_node>
 std::unique_ptr<shard_node> make_shard_node(node_environment, shard_setup, sharded_options const&);
 
 }  // namespace synod::inline SYNOD_ABI::runtime::sharding
-
-#include "synod/base/detail/restore_macros.inc"

@@ -7,8 +7,6 @@
 // as usual; only its Raft timer is stopped.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <cstddef>
 #include <cstdint>
 #include <memory>
@@ -18,9 +16,8 @@
 #include <utility>
 #include <vector>
 
-#include "synod/base/abi.hpp"
-#include "synod/base/mutant.hpp"
-#include "synod/base/random.hpp"
+#include "synod/base/detail/abi.hpp"
+#include "synod/base/detail/random.hpp"
 #include "synod/replica/replica.hpp"
 #include "synod/runtime/node/hosted_group.hpp"
 #include "synod/runtime/shard/machine/group_machine.hpp"
@@ -43,6 +40,9 @@ class group_owner {
   /// A background worker has changed the replica.
   virtual void on_progress(group_id) = 0;
   virtual instant now() const = 0;
+  virtual cluster_clock const& clock() const = 0;
+  /// See `version_goal`.
+  virtual bool has_left_old_releases() const = 0;
   virtual std::unique_ptr<runtime::state_hasher<group_machine>> make_hasher() = 0;
   virtual std::unique_ptr<runtime::snapshot_worker> make_worker(
       group_id, runtime::snapshot_target<group_sessions>&) = 0;
@@ -116,6 +116,7 @@ class shard_replica final
 
   /// Call it before a request. A leader stays awake for at least `span`.
   void wake(duration span, instant now) {
+    note_sleeping_leader(now);
     if (leads()) awake_until_ = now + span;
     ask_for_heartbeat();
     is_quiesced_ = false;
@@ -123,6 +124,7 @@ class shard_replica final
   }
 
   void receive(group_message const& message, instant now) {
+    note_sleeping_leader(now);
     if (message.signal == sleep_signal::wake) {
       is_quiesced_ = false;
       return update_sleep(now);
@@ -135,10 +137,9 @@ class shard_replica final
       ask_for_heartbeat();
     }
     // A leader resends what was acknowledged only if the first reply on a connection rejects it.
-    if (SYNOD_MUTANT(leader_trusts_lost_entries, shows_lost_entries(message), false))
-      replica_->disconnected(message.from, now);
+    if (shows_lost_entries(message)) replica_->disconnected(message.from, now);
     replica_->receive(message.from, body, message.attached, now);
-    catch_up_.received(*replica_, body, SYNOD_MUTANT(sleep_hides_lag, now, clock_.read(now)));
+    catch_up_.received(*replica_, body, now);
     if (!raft::is_reply(body.type) && (leads() || raft_state().leader == message.from)) {
       is_quiesced_ = message.signal == sleep_signal::sleep && body.term == raft_state().term &&
                      body.position.index == raft_state().commit;
@@ -148,7 +149,7 @@ class shard_replica final
 
   /// Returns whether the node has a member of this group.
   bool on_peer_change(node_id node, instant now) {
-    if (SYNOD_MUTANT(sleeper_ignores_lost_leader, false, is_quiesced_ && !leads())) return false;
+    note_sleeping_leader(now);
     bool is_member = raft_state().leader && node_of(*raft_state().leader) == node;
     for (group_member const& member : members().members) {
       if (node_of(member.node) != node) continue;
@@ -196,13 +197,12 @@ class shard_replica final
     update_sleep(now);
   }
 
-  std::optional<instant> next_deadline() const noexcept {
-    return SYNOD_MUTANT(sleep_stops_replicated_time, true, !is_asleep())
-               ? hosted_group::next_deadline()
-               : std::nullopt;
-  }
   static constexpr bool keeps_log_in_memory = true;
   static bool is_typed() noexcept { return true; }
+  static detail::date_use date_use_of(group_sessions const& initial) noexcept {
+    any_machine const* const user = initial.inner().state().user();
+    return user != nullptr ? user->synod_features().dates : detail::date_use::none;
+  }
   bool serves_under_alarm(byte_view request) const { return state().serves_under_alarm(request); }
   static node_id node_of(node_id member) noexcept { return sharding::node_of(member); }
   /// The backup of a full shard is above the quota.
@@ -234,6 +234,8 @@ class shard_replica final
   auto const* link_to(node_id member) const { return owner_.link_to(node_of(member)); }
   void on_answer(ticket request, answer const& what) noexcept { owner_.on_answer(request, what); }
   instant now() const { return owner_.now(); }
+  cluster_clock const& clock() const { return owner_.clock(); }
+  bool may_log_dates() const { return owner_.has_left_old_releases(); }
   void on_progress() { owner_.on_progress(id()); }
   auto make_hasher() { return owner_.make_hasher(); }
   auto make_worker(runtime::snapshot_target<group_sessions>& target) {
@@ -272,6 +274,10 @@ class shard_replica final
     if (leads()) is_quiesced_ = false;
     update_sleep(now);
     replica_->receive(message.from, in->what, in->bytes, now);
+  }
+  /// Its node has been connected until now, so a successor inherits the time of the sleep.
+  void note_sleeping_leader(instant now) {
+    if (is_quiesced_) replica_->synod_leader_is_alive(now);
   }
   /// A sleeping follower restarts its election timer, and its leader must show that it still leads.
   void ask_for_heartbeat() {
@@ -339,5 +345,3 @@ class shard_replica final
 };
 
 }  // namespace synod::inline SYNOD_ABI::runtime::sharding
-
-#include "synod/base/detail/restore_macros.inc"

@@ -2,12 +2,10 @@
 // What a driver runs in the background for a sharded node.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <functional>
 #include <memory>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/runtime/node/snapshot_worker.hpp"
 #include "synod/runtime/node/state_hasher.hpp"
 #include "synod/runtime/shard/base/frozen_states.hpp"
@@ -33,5 +31,3 @@ struct shard_workers {
 };
 
 }  // namespace synod::inline SYNOD_ABI::runtime::sharding
-
-#include "synod/base/detail/restore_macros.inc"

@@ -2,8 +2,6 @@
 // Limits the number of snapshots that a node sends at the same time.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
@@ -11,7 +9,7 @@
 #include <optional>
 #include <utility>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/runtime/shard/node/group_messages.hpp"
 
 namespace synod::inline SYNOD_ABI::runtime::sharding {
@@ -87,5 +85,3 @@ class snapshot_transfers {
 };
 
 }  // namespace synod::inline SYNOD_ABI::runtime::sharding
-
-#include "synod/base/detail/restore_macros.inc"

@@ -2,14 +2,11 @@
 // Brings the log of a shard to the version of the state machine that all nodes have.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <cstddef>
 #include <vector>
 
-#include "synod/base/abi.hpp"
-#include "synod/base/mutant.hpp"
-#include "synod/machine/session_nodes.hpp"
+#include "synod/base/detail/abi.hpp"
+#include "synod/machine/detail/session_nodes.hpp"
 #include "synod/runtime/shard/machine/group_machine.hpp"
 #include "synod/runtime/shard/machine/shard_versions.hpp"
 
@@ -23,15 +20,14 @@ class version_proposer {
     if (!group.leads() || group.state().user() == nullptr) return;
     any_machine const& user = *group.state().user();
     group_sessions const& state = group.replica().machine();
-    if (!is_due(user, goal) || !state.has_protocol() ||
+    if (!is_due(user, goal) || !state.has_protocol() || group.replica().synod_lacks_date() ||
         group_sessions::history_access::awaits_initial_state(state) ||
         group.replica().applied() < group.raft_state().term_start ||
         (!group.has_applied_all() && now < repeat_at_))
       return;
     // This leader completes all further calls, or holds them; those must not wait for a
     // transaction in doubt.
-    if (SYNOD_MUTANT(version_overtakes_prepared_calls, !replay::awaits_schema(user), false) &&
-        group.state().has_call_without_members_of(goal.required))
+    if (!replay::awaits_schema(user) && group.state().has_call_without_members_of(goal.required))
       return;
     repeat_at_ = now + seconds(1);
     byte_string entries = entry_for(goal.required, true);
@@ -47,7 +43,7 @@ class version_proposer {
     for (std::size_t n = 0; n < goal.required.size(); ++n) {
       agreed_version const& agreed = user.agreed(n);
       if (!goal.required[n].covers(agreed.in_force)) return false;  // this node has yet to learn it
-      differs = differs || !agreed.in_force.covers(goal.required[n]);
+      differs = differs || !agreed.in_force.records(goal.required[n]);
       for (std::size_t call = 0; call < goal.offered[n].calls.size(); ++call)
         differs = differs || agreed.is_retired(call) != retires(agreed, goal, n, call);
     }
@@ -77,5 +73,3 @@ class version_proposer {
 };
 
 }  // namespace synod::inline SYNOD_ABI::runtime::sharding
-
-#include "synod/base/detail/restore_macros.inc"

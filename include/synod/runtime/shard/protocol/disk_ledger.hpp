@@ -2,8 +2,6 @@
 // What a sharded node knows of all disks, as it is stored and sent.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
@@ -12,9 +10,9 @@
 #include <tuple>
 #include <vector>
 
-#include "synod/base/abi.hpp"
-#include "synod/base/ids.hpp"
-#include "synod/base/random.hpp"
+#include "synod/base/detail/abi.hpp"
+#include "synod/base/detail/ids.hpp"
+#include "synod/base/detail/random.hpp"
 #include "synod/runtime/node/admission.hpp"
 
 namespace synod::inline SYNOD_ABI::runtime::sharding {
@@ -106,5 +104,3 @@ struct disk_ledger {
 };
 
 }  // namespace synod::inline SYNOD_ABI::runtime::sharding
-
-#include "synod/base/detail/restore_macros.inc"

@@ -16,8 +16,6 @@
 // schemas.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <array>
 #include <cstddef>
 #include <cstdint>
@@ -29,22 +27,22 @@
 #include <variant>
 #include <vector>
 
-#include "synod/base/abi.hpp"
-#include "synod/base/random.hpp"
+#include "synod/base/detail/abi.hpp"
+#include "synod/base/detail/random.hpp"
 #include "synod/machine/detail/append.hpp"
-#include "synod/reflect/base_types.hpp"
 #include "synod/reflect/decode.hpp"
-#include "synod/reflect/plain_struct.hpp"
-#include "synod/reflect/time_types.hpp"
-#include "synod/replica/answer.hpp"
+#include "synod/reflect/detail/base_types.hpp"
+#include "synod/reflect/detail/plain_struct.hpp"
+#include "synod/reflect/detail/time_types.hpp"
+#include "synod/replica/detail/answer.hpp"
 #include "synod/runtime/calls/client_calls.hpp"
 #include "synod/runtime/node/request_table.hpp"
 #include "synod/runtime/shard/base/ids.hpp"
 #include "synod/runtime/shard/base/machine_program.hpp"
 #include "synod/runtime/shard/protocol/disk_ledger.hpp"
 #include "synod/runtime/wire/peer_frames.hpp"
-#include "synod/service/transaction_types.hpp"
-#include "synod/wire/peer_hello.hpp"
+#include "synod/service/detail/transaction_types.hpp"
+#include "synod/wire/detail/peer_hello.hpp"
 
 namespace synod::inline SYNOD_ABI::runtime::sharding {
 
@@ -176,9 +174,17 @@ struct restore_notice {
   std::uint64_t ancestor = 0;  ///< the cluster ID in the backup
   std::uint64_t era_floor = 0;
 };
-using mesh_notice =
-    std::variant<introduction, progress_notice, map_request, map_response, node_directory,
-                 space_notice, machine_notice, bootstrap_notice, recovery_notice, restore_notice>;
+/// For the `cluster_clock`. Between nodes, from `evolution_version` on.
+struct clock_notice {
+  std::uint64_t unix_ms = 0;
+};
+/// For the `leader_balancer`. Between nodes, from `one_history_version` on.
+struct reach_notice {
+  std::uint32_t peers = 0;  ///< that the sender is connected to
+};
+using mesh_notice = std::variant<introduction, progress_notice, map_request, map_response,
+                                 node_directory, space_notice, machine_notice, bootstrap_notice,
+                                 recovery_notice, restore_notice, clock_notice, reach_notice>;
 
 enum class call_verb : std::uint8_t { propose, query, cancel, respond };
 constexpr call_verb last_value(call_verb) noexcept { return call_verb::respond; }
@@ -291,6 +297,8 @@ std::optional<error> read_calls(byte_view body, Accept accept) {
 }
 
 inline constexpr std::size_t max_refusal_text = 400;
+/// Begins the refusal of another cluster name, which has no dedicated reason in this protocol.
+inline constexpr char const* another_cluster_text = "another cluster (";
 
 inline adapters::peer_refusal mesh_refusal(
     std::string_view text, adapters::hello_refusal why = adapters::hello_refusal::other_members) {
@@ -323,7 +331,7 @@ inline std::optional<adapters::peer_refusal> check_hello(mesh_hello const& their
                         std::to_string(mesh_version) + ")");
   }
   if (theirs.peer.from.cluster != ours.peer.from.cluster) {
-    return mesh_refusal("another cluster (" + theirs.peer.from.cluster + " instead of " +
+    return mesh_refusal(another_cluster_text + theirs.peer.from.cluster + " instead of " +
                         ours.peer.from.cluster + ")");
   }
   if (theirs.shard.settings.machine == ours.shard.settings.machine) return std::nullopt;
@@ -333,5 +341,3 @@ inline std::optional<adapters::peer_refusal> check_hello(mesh_hello const& their
 }
 
 }  // namespace synod::inline SYNOD_ABI::runtime::sharding
-
-#include "synod/base/detail/restore_macros.inc"

@@ -2,8 +2,6 @@
 // A connection that batches the calls of all groups into few frames.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <cstddef>
 #include <functional>
 #include <list>
@@ -13,8 +11,7 @@
 #include <utility>
 #include <vector>
 
-#include "synod/base/abi.hpp"
-#include "synod/base/mutant.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/runtime/node/alarm_queue.hpp"
 #include "synod/runtime/node/peer_links.hpp"
 #include "synod/runtime/node/report_once.hpp"
@@ -99,9 +96,8 @@ class mesh_link {
   /// False: there is no room for another request. Responses and cancellations are always taken.
   bool send_call(call_record const& record) {
     bool const is_request = record.verb == call_verb::propose || record.verb == call_verb::query;
-    if (is_urgent(record) && link_->send_in(SYNOD_MUTANT(shard_renewals_wait_for_the_link,
-                                                         lane::control, lane::requests),
-                                            2, frame_kind::forwarded, mesh_bytes(record)))
+    if (is_urgent(record) &&
+        link_->send_in(lane::control, 2, frame_kind::forwarded, mesh_bytes(record)))
       return true;
     if (is_request && (is_congested() || link_->is_congested(lane::requests))) return false;
     has_overflowed_ |= queued_bytes_ > max_queued_bytes || link_->is_over_account();
@@ -161,5 +157,3 @@ class mesh_link {
 };
 
 }  // namespace synod::inline SYNOD_ABI::runtime::sharding
-
-#include "synod/base/detail/restore_macros.inc"

@@ -3,15 +3,16 @@
 #pragma once
 
 #include <cstddef>
+#include <cstdint>
 #include <optional>
 #include <string>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/consensus/payload.hpp"
-#include "synod/replica/answer.hpp"
+#include "synod/replica/detail/answer.hpp"
 #include "synod/runtime/node/node.hpp"
 #include "synod/runtime/shard/base/ids.hpp"
-#include "synod/service/service_options.hpp"
+#include "synod/service/detail/service_options.hpp"
 
 namespace synod::inline SYNOD_ABI::runtime::sharding {
 
@@ -25,6 +26,8 @@ class network_host {
   /// Up and down alternate for each node.
   virtual void on_peer_up(node_id) = 0;
   virtual void on_peer_down(node_id) = 0;
+  /// `node_network::reach` has changed for some node.
+  virtual void on_reach() {}
   /// An error closes the connection.
   virtual std::optional<error> on_peer_frame(node_id from, byte_view) = 0;
 
@@ -43,6 +46,8 @@ class network_host {
   virtual bool is_administrative(byte_view) { return false; }
   virtual void on_space(node_id from, space_notice const&) = 0;
   virtual void on_map(shard_map const&) = 0;
+  /// That any replica has logged; 0: none.
+  virtual std::uint64_t latest_date() const { return 0; }
   /// The `version_goal` has changed.
   virtual void on_upgraded() {}
   /// The network has flushed the storage, which now needs polling.

@@ -2,12 +2,10 @@
 // What a sharded node stores about itself.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <cstdint>
 #include <string>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/runtime/shard/protocol/disk_ledger.hpp"
 #include "synod/runtime/shard/protocol/mesh_frames.hpp"
 
@@ -25,5 +23,3 @@ struct stored_identity {
 };
 
 }  // namespace synod::inline SYNOD_ABI::runtime::sharding
-
-#include "synod/base/detail/restore_macros.inc"

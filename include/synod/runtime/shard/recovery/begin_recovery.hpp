@@ -2,18 +2,16 @@
 // Prepares the directory of a stopped node for a forced recovery.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <cstdint>
 #include <string>
 #include <utility>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/runtime/shard/protocol/network_ports.hpp"
 #include "synod/runtime/shard/recovery/collect_report.hpp"
 #include "synod/runtime/shard/recovery/execute_plan.hpp"
 #include "synod/runtime/shard/recovery/plan_recovery.hpp"
-#include "synod/service/era_options.hpp"
+#include "synod/service/detail/era_options.hpp"
 
 namespace synod::inline SYNOD_ABI::runtime::sharding {
 
@@ -40,8 +38,7 @@ class recovery_directory {
       return service_error{"the plan does not keep " + node_text(self_) +
                            "; leave it stopped, and see `synodctl members replace`"};
     }
-    if (SYNOD_MUTANT(recovery_applies_outdated_plans,
-                     own->second.fingerprint != report_.fingerprint(), false)) {
+    if (own->second.fingerprint != report_.fingerprint()) {
       return service_error{"the directory of " + node_text(self_) +
                            " has changed since its report; stop all survivors, and start over "
                            "with `synodctl recover collect`"};
@@ -90,5 +87,3 @@ class recovery_directory {
 };
 
 }  // namespace synod::inline SYNOD_ABI::runtime::sharding
-
-#include "synod/base/detail/restore_macros.inc"

@@ -2,8 +2,6 @@
 // Describes the directory of a stopped node for a forced recovery.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
@@ -13,9 +11,9 @@
 #include <variant>
 #include <vector>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/machine/detail/caller_stamp.hpp"
-#include "synod/machine/session_commands.hpp"
+#include "synod/machine/detail/session_commands.hpp"
 #include "synod/raft/core.hpp"
 #include "synod/replica/detail/logged_commands.hpp"
 #include "synod/runtime/shard/log/group_log.hpp"
@@ -169,5 +167,3 @@ inline result<node_report> collect_report(group_storage& storage, std::string cl
 }
 
 }  // namespace synod::inline SYNOD_ABI::runtime::sharding
-
-#include "synod/base/detail/restore_macros.inc"

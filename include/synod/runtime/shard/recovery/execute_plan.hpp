@@ -2,14 +2,11 @@
 // Carries out one node's part of a plan that all survivors have stored.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <algorithm>
 #include <utility>
 #include <vector>
 
-#include "synod/base/abi.hpp"
-#include "synod/base/mutant.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/raft/core.hpp"
 #include "synod/runtime/shard/log/bootstrap_replicas.hpp"
 #include "synod/runtime/shard/log/node_records.hpp"
@@ -50,8 +47,7 @@ inline void repair_replica(group_storage& storage, recovery_plan const& plan, sh
   for (entry_run const& run : held->runs) {
     if (run.first.ballot == term) entries.skip(run.last.value - run.first.index.value + 1);
   }
-  if (SYNOD_MUTANT(shard_recovery_begins_no_era, how.kind != repair::reconfigured, false))
-    entries.begin_era(plan.history.era_floor);
+  if (how.kind != repair::reconfigured) entries.begin_era(plan.history.era_floor);
   entries.set_members(who);
 }
 
@@ -92,5 +88,3 @@ inline void execute_plan(group_storage& storage, recovery_state& state, stored_i
 }
 
 }  // namespace synod::inline SYNOD_ABI::runtime::sharding
-
-#include "synod/base/detail/restore_macros.inc"

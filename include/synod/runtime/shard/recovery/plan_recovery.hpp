@@ -2,10 +2,8 @@
 // The plan of a forced recovery, as a pure function of all survivors' reports.
 //
 // A shard is healthy if the survivors can elect a leader: Raft then guarantees that it has every
-// committed entry. See docs/decisions/0041.
+// committed entry. See docs/internals.md.
 #pragma once
-
-#include "synod/base/detail/suspend_macros.inc"
 
 #include <algorithm>
 #include <cstdint>
@@ -17,8 +15,7 @@
 #include <utility>
 #include <vector>
 
-#include "synod/base/abi.hpp"
-#include "synod/base/mutant.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/runtime/shard/recovery/recovery_files.hpp"
 #include "synod/runtime/shard/recovery/survivor_census.hpp"
 #include "synod/runtime/shard/recovery/transaction_audit.hpp"
@@ -154,8 +151,7 @@ class recovery_planner {
     auto const matches = [&](replica_report const* one) {
       return matches_map(shard, one->members());
     };
-    if (SYNOD_MUTANT(recovery_ignores_missed_moves, !std::ranges::all_of(leaders, matches), false))
-      continue_from(shard, repair::reconfigured, *best);
+    if (!std::ranges::all_of(leaders, matches)) continue_from(shard, repair::reconfigured, *best);
   }
 
   /// Whether the replica will run, and remembers what it has promised.
@@ -183,10 +179,8 @@ class recovery_planner {
   }
   replica_report const* best_of(replica_list const& all) const {
     auto const rank = [this](replica_report const* each) {
-      return std::tuple{
-          each->last_index > 1, !each->has_diverged,
-          SYNOD_MUTANT(recovery_takes_any_replica, each->position(), decltype(each->position()){}),
-          !is_suspect(each->id)};
+      return std::tuple{each->last_index > 1, !each->has_diverged, each->position(),
+                        !is_suspect(each->id)};
     };
     return all.empty() ? nullptr : *std::ranges::max_element(all, {}, rank);
   }
@@ -275,5 +269,3 @@ inline maybe_error plan_recovery(std::span<node_report const> reports, recovery_
 }
 
 }  // namespace synod::inline SYNOD_ABI::runtime::sharding
-
-#include "synod/base/detail/restore_macros.inc"

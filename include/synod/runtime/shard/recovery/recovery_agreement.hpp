@@ -2,15 +2,12 @@
 // Finds out when all survivors have stored the same plan.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <cstdint>
 #include <map>
 #include <string>
 #include <vector>
 
-#include "synod/base/abi.hpp"
-#include "synod/base/mutant.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/runtime/shard/recovery/recovery_state.hpp"
 
 namespace synod::inline SYNOD_ABI::runtime::sharding {
@@ -28,8 +25,7 @@ class recovery_agreement {
   }
   bool is_agreed() const {
     return state_.plan() != nullptr &&
-           (is_executed_ || state_.history().has_plan(state_.pending_id()) ||
-            SYNOD_MUTANT(recovery_needs_no_agreement, awaited().empty(), true));
+           (is_executed_ || state_.history().has_plan(state_.pending_id()) || awaited().empty());
   }
   bool has_stored_the_plan(node_id peer) const {
     auto const found = stored_by_.find(peer);
@@ -66,5 +62,3 @@ class recovery_agreement {
 };
 
 }  // namespace synod::inline SYNOD_ABI::runtime::sharding
-
-#include "synod/base/detail/restore_macros.inc"

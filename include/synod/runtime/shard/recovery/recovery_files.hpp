@@ -2,11 +2,9 @@
 // Checks the reports and plans that were read from files.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <algorithm>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/runtime/shard/base/shard_map.hpp"
 #include "synod/runtime/shard/recovery/recovery_records.hpp"
 
@@ -39,5 +37,3 @@ inline bool is_valid(node_report const& report) {
 }
 
 }  // namespace synod::inline SYNOD_ABI::runtime::sharding
-
-#include "synod/base/detail/restore_macros.inc"

@@ -2,8 +2,6 @@
 // The reports and the plan of a forced recovery, and what nodes keep of it. All are stored.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <algorithm>
 #include <cstdint>
 #include <map>
@@ -13,7 +11,7 @@
 #include <tuple>
 #include <vector>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/runtime/node/recovery_file.hpp"
 #include "synod/runtime/shard/base/transaction_messages.hpp"
 #include "synod/runtime/shard/protocol/stored_identity.hpp"
@@ -167,5 +165,3 @@ struct recovery_request {
 };
 
 }  // namespace synod::inline SYNOD_ABI::runtime::sharding
-
-#include "synod/base/detail/restore_macros.inc"

@@ -5,8 +5,6 @@
 // plan, and then executes its part.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <cstdint>
 #include <optional>
 #include <set>
@@ -14,7 +12,7 @@
 #include <string_view>
 #include <utility>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/runtime/shard/base/group_storage.hpp"
 #include "synod/runtime/shard/protocol/mesh_link.hpp"
 #include "synod/runtime/shard/recovery/recovery_files.hpp"
@@ -90,9 +88,8 @@ class recovery_state {
     recovery_hello const& theirs = from.recovery;
     if (is_pending() || theirs.is_pending) return check_pending(self, peer, theirs);
     if (history().plans.empty() || !has_map) return std::nullopt;
-    if (SYNOD_MUTANT(mesh_admits_lost_node, from.shard.map_version == 0, true)) return std::nullopt;
-    if (SYNOD_MUTANT(recovery_admits_old_history, from.shard.map_version < history().map_version,
-                     false)) {
+    if (from.shard.map_version == 0) return std::nullopt;
+    if (from.shard.map_version < history().map_version) {
       return mesh_refusal(node_text(peer) + " has a history from before the forced recovery of " +
                               node_text(self) + "; see `synodctl members replace`",
                           history().survivors.contains(peer)
@@ -159,5 +156,3 @@ class recovery_state {
 };
 
 }  // namespace synod::inline SYNOD_ABI::runtime::sharding
-
-#include "synod/base/detail/restore_macros.inc"

@@ -2,8 +2,6 @@
 // Decides whether a set of reports is complete and of one history, and whose disks can be trusted.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <algorithm>
 #include <cstdint>
 #include <map>
@@ -12,8 +10,7 @@
 #include <string>
 #include <vector>
 
-#include "synod/base/abi.hpp"
-#include "synod/base/mutant.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/runtime/shard/base/shard_map.hpp"
 #include "synod/runtime/shard/protocol/mesh_link.hpp"
 #include "synod/runtime/shard/recovery/recovery_records.hpp"
@@ -104,7 +101,7 @@ class survivor_census {
         if (fault->reason.why == adapters::hello_refusal::another_incarnation) {
           if (has_data(*own)) return two_clusters(id, other);
           wiped.insert(id);
-        } else if (SYNOD_MUTANT(recovery_trusts_reverted_disks, true, false)) {
+        } else {
           suspects.try_emplace(id,
                                "its directory is older than " + node_text(other) + " has seen it");
         }
@@ -130,9 +127,7 @@ class survivor_census {
     for (auto const& [id, each] : survivors) {
       shard_map own = decode_map(each->map).value();
       versions_[id] = own.version;
-      if (map.table.empty() ||
-          SYNOD_MUTANT(recovery_takes_any_map, own.version > map.version, false))
-        map = std::move(own);
+      if (map.table.empty() || own.version > map.version) map = std::move(own);
       if (each->history.plans.size() > history.plans.size()) history = each->history;
       lost.insert(each->lost.begin(), each->lost.end());
     }
@@ -181,5 +176,3 @@ class survivor_census {
 };
 
 }  // namespace synod::inline SYNOD_ABI::runtime::sharding
-
-#include "synod/base/detail/restore_macros.inc"

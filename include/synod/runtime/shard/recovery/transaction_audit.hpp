@@ -6,8 +6,6 @@
 // unseen.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <algorithm>
 #include <cstddef>
 #include <map>
@@ -15,8 +13,7 @@
 #include <utility>
 #include <vector>
 
-#include "synod/base/abi.hpp"
-#include "synod/base/mutant.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/runtime/shard/recovery/recovery_records.hpp"
 
 namespace synod::inline SYNOD_ABI::runtime::sharding {
@@ -100,8 +97,7 @@ class transaction_audit {
   using torn_place = std::pair<std::pair<bool, std::size_t>, transaction>;
 
   static void commit(transaction id, recovery_history& history) {
-    if (SYNOD_MUTANT(recovery_aborts_committed_parts, history.committed.size() < max_ids, false))
-      history.committed.insert(id);
+    if (history.committed.size() < max_ids) history.committed.insert(id);
   }
   void list(torn_transaction const& one, recovery_history& history) {
     if (one.keys.empty() || !listed_.insert(one.id).second) return;
@@ -192,5 +188,3 @@ class transaction_audit {
 };
 
 }  // namespace synod::inline SYNOD_ABI::runtime::sharding
-
-#include "synod/base/detail/restore_macros.inc"

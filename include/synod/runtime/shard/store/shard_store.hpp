@@ -2,15 +2,13 @@
 // One shard as the backend of a `store`.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <optional>
 #include <string>
 #include <string_view>
 #include <utility>
 #include <variant>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/coordination/detail/store_txn.hpp"
 #include "synod/runtime/shard/base/call_keys.hpp"
 #include "synod/runtime/shard/store/store_link.hpp"
@@ -81,5 +79,3 @@ class shard_store final : public detail::mvcc::store_backend {
 };
 
 }  // namespace synod::inline SYNOD_ABI::runtime::sharding
-
-#include "synod/base/detail/restore_macros.inc"

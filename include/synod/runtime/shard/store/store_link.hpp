@@ -2,8 +2,6 @@
 // The store's calls to the shards of a service, without the type of its machine.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <cstdint>
 #include <optional>
 #include <string>
@@ -11,7 +9,7 @@
 #include <utility>
 #include <vector>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/coordination/detail/store_backend.hpp"
 #include "synod/runtime/shard/base/shard_key.hpp"
 #include "synod/runtime/shard/calls/gather.hpp"
@@ -96,5 +94,3 @@ class store_link {
 };
 
 }  // namespace synod::inline SYNOD_ABI::runtime::sharding
-
-#include "synod/base/detail/restore_macros.inc"

@@ -2,8 +2,6 @@
 // The locks that the store's requests need within a shard.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <cstddef>
 #include <cstdint>
 #include <map>
@@ -13,7 +11,7 @@
 #include <variant>
 #include <vector>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/coordination/detail/store_versions.hpp"
 #include "synod/runtime/shard/transactions/transaction_runner.hpp"
 
@@ -34,7 +32,7 @@ class store_locks {
   void add(detail::mvcc::key_range const& keys, bool is_exclusive) {
     if (keys.end.empty() && locks_.size() < max_keys) {
       locks_[lock_key(keys.key)] |= is_exclusive;
-    } else if (SYNOD_MUTANT(sharded_ranges_lock_nothing, true, false)) {
+    } else {
       locks_[std::nullopt] |= is_exclusive;
     }
   }
@@ -54,7 +52,7 @@ class store_locks {
   void add(coordination::store_calls::read_txn const& call) { add(call.request); }
   void add(coordination::store_calls::txn const& request) {
     for (auto const& each : request.compares) {
-      if (SYNOD_MUTANT(sharded_compares_lock_nothing, true, false)) add(each.keys, false);
+      add(each.keys, false);
     }
     for (auto const* branch : {&request.then, &request.otherwise}) {
       for (auto const& each : *branch)
@@ -77,5 +75,3 @@ class store_locks {
 };
 
 }  // namespace synod::inline SYNOD_ABI::runtime::sharding
-
-#include "synod/base/detail/restore_macros.inc"

@@ -2,8 +2,6 @@
 // Merges the keys of all shards into one lazy, ordered sequence.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
@@ -12,7 +10,7 @@
 #include <utility>
 #include <vector>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/runtime/shard/store/store_link.hpp"
 #include "synod/service/pages.hpp"
 
@@ -113,5 +111,3 @@ class merged_scan {
 };
 
 }  // namespace synod::inline SYNOD_ABI::runtime::sharding
-
-#include "synod/base/detail/restore_macros.inc"

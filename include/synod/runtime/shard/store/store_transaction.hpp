@@ -2,8 +2,6 @@
 // The store's `transact` across shards.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
@@ -18,7 +16,7 @@
 #include <variant>
 #include <vector>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/coordination/detail/store_transact.hpp"
 #include "synod/runtime/shard/store/shard_store.hpp"
 #include "synod/runtime/shard/store/store_scan.hpp"
@@ -66,8 +64,7 @@ class store_transaction final : public detail::mvcc::transaction_runner {
 
   mode current_mode() const {
     if (attempts_ == cut_attempt) return mode::cut;
-    if (SYNOD_MUTANT(sharded_store_never_locks, attempts_ >= first_locked_attempt, false))
-      return mode::locked;
+    if (attempts_ >= first_locked_attempt) return mode::locked;
     return uses_range_ || is_long_ ? mode::cut : mode::latest;
   }
   /// Returns whether it was used before.
@@ -145,7 +142,7 @@ class store_transaction final : public detail::mvcc::transaction_runner {
   void read_shard(group_id shard, store_calls::range const& request,
                   detail::completion<store_result> const& then) {
     auto const first = on_page(shard, request, std::make_shared<store_result>(), then);
-    if (SYNOD_MUTANT(sharded_store_ignores_cut, current_.cut.empty(), true))
+    if (current_.cut.empty())
       return link_.send(shard, request, deadline_.remaining(), first, current_.held);
     link_.send(shard, read_at(current_.cut[shard], request.keys, request.limit),
                deadline_.remaining(), first);
@@ -183,8 +180,7 @@ class store_transaction final : public detail::mvcc::transaction_runner {
     gather<bool>(current_.seen.size(), start,
                  [this, keys, limit, found, then](auto const& changed) {
                    if (!changed) return fail(changed.status(), then);
-                   if (SYNOD_MUTANT(sharded_store_skips_recheck,
-                                    std::ranges::count(*changed, true) != 0, false))
+                   if (std::ranges::count(*changed, true) != 0)
                      return fail(call_status::conflict, then);
                    current_.seen[link_.shard_for(keys.key)].revision = found.revision;
                    record(keys, limit, {found});
@@ -271,5 +267,3 @@ class store_transaction final : public detail::mvcc::transaction_runner {
 };
 
 }  // namespace synod::inline SYNOD_ABI::runtime::sharding
-
-#include "synod/base/detail/restore_macros.inc"

@@ -2,8 +2,6 @@
 // The client's side of one attempt at a transaction: a value without I/O or a clock.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
@@ -12,8 +10,7 @@
 #include <utility>
 #include <vector>
 
-#include "synod/base/abi.hpp"
-#include "synod/base/mutant.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/runtime/shard/base/transaction_messages.hpp"
 
 namespace synod::inline SYNOD_ABI::runtime::sharding {
@@ -58,6 +55,7 @@ class commit_protocol {
   struct ending {
     call_status status;
     obstacle cause = obstacle::none;
+    std::optional<std::uint32_t> rejected_by{};  ///< a position in the work
   };
 
   commit_protocol(transaction id, std::uint32_t shards, std::vector<participant> const& work)
@@ -237,8 +235,7 @@ class commit_protocol {
   }
   /// A read-only transaction has no decider. It confirms that no shard has dropped its locks.
   void validate() {
-    if (SYNOD_MUTANT(txn_skips_read_validation, holds_locks_, true))
-      return release_and_end({call_status::done});
+    if (holds_locks_) return release_and_end({call_status::done});
     holds_locks_ = true;
     stage_ = stage::validating;
     for (auto const& [shard, one] : members_)
@@ -265,7 +262,7 @@ class commit_protocol {
   void on_failure(group_id shard, purpose why, step_response const& response) {
     if (why == purpose::finish) return;  // the decider's resolver repeats it
     switch (response.verdict) {
-      case step_verdict::rejected: return on_rejection(why, response);
+      case step_verdict::rejected: return on_rejection(shard, why, response);
       case step_verdict::in_doubt:
         members_[shard].may_be_open = why == purpose::wait;
         return release_and_end({call_status::shard_unavailable, obstacle::in_doubt});
@@ -277,14 +274,18 @@ class commit_protocol {
         return release_and_end({call_status::conflict, obstacle::contention});
     }
   }
-  void on_rejection(purpose why, step_response const& response) {
+  void on_rejection(group_id shard, purpose why, step_response const& response) {
     auto const status = static_cast<call_status>(response.status);
+    std::vector<std::size_t> const& positions = members_[shard].positions;
+    std::optional<std::uint32_t> participant;
+    if (!response.results.empty() && response.results.size() <= positions.size())
+      participant = static_cast<std::uint32_t>(positions[response.results.size() - 1]);
     bool const may_have_run = !reply<std::monostate>{status}.not_done();
-    if (why == purpose::decide && SYNOD_MUTANT(txn_unknown_is_aborted, may_have_run, false))
-      return end({call_status::unknown});
+    if (why == purpose::decide && may_have_run) return end({call_status::unknown});
     if (why == purpose::execute && may_have_run && decider_) return release_and_end({status});
     if (!is_silence(response))
-      return release_and_end({may_have_run ? call_status::result_too_large : status});
+      return release_and_end(
+          {may_have_run ? call_status::result_too_large : status, obstacle::none, participant});
     if (why == purpose::wait)
       return release_and_end({call_status::timed_out, obstacle::contention});
     release_and_end({call_status::shard_unavailable,
@@ -320,5 +321,3 @@ class commit_protocol {
 };
 
 }  // namespace synod::inline SYNOD_ABI::runtime::sharding
-
-#include "synod/base/detail/restore_macros.inc"

@@ -2,8 +2,6 @@
 // Names the keys of a transaction. Logs have only their hashes, but most calls contain their key.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <algorithm>
 #include <array>
 #include <charconv>
@@ -15,8 +13,8 @@
 #include <string_view>
 #include <vector>
 
-#include "synod/base/abi.hpp"
-#include "synod/hash/xxh3.hpp"
+#include "synod/base/detail/abi.hpp"
+#include "synod/hash/detail/xxh3.hpp"
 #include "synod/runtime/shard/base/transaction_messages.hpp"
 
 namespace synod::inline SYNOD_ABI::runtime::sharding {
@@ -58,5 +56,3 @@ inline std::vector<std::string> key_names(std::span<lock_request const> locks,
 }
 
 }  // namespace synod::inline SYNOD_ABI::runtime::sharding
-
-#include "synod/base/detail/restore_macros.inc"

@@ -2,8 +2,6 @@
 // Finishes abandoned transactions and collects outcome records on the shards that a node leads.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <algorithm>
 #include <array>
 #include <cstddef>
@@ -15,7 +13,7 @@
 #include <utility>
 #include <vector>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/runtime/shard/base/node_views.hpp"
 #include "synod/runtime/shard/base/shard_calls.hpp"
 #include "synod/runtime/shard/machine/shard_state.hpp"
@@ -139,7 +137,7 @@ class resolver final : public group_observer {
   void repeat(group_id shard, group_id writer, std::vector<transaction> const& ids,
               missing_counts const& missing) {
     send(writer, finish_transactions{ids, true}, [this, shard, ids, missing](step_verdict verdict) {
-      if (SYNOD_MUTANT(txn_collects_unacknowledged, verdict != step_verdict::ok, false)) return;
+      if (verdict != step_verdict::ok) return;
       forget_outcomes request;
       for (transaction const id : ids) {
         if (--(*missing)[id] == 0) request.ids.push_back(id);
@@ -174,5 +172,3 @@ class resolver final : public group_observer {
 };
 
 }  // namespace synod::inline SYNOD_ABI::runtime::sharding
-
-#include "synod/base/detail/restore_macros.inc"

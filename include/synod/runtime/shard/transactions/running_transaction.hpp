@@ -2,8 +2,6 @@
 // Drives the attempts of one transaction over shard_calls: timers, retries and cancellation.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
@@ -15,7 +13,7 @@
 #include <variant>
 #include <vector>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/base/detail/backoff.hpp"
 #include "synod/runtime/shard/base/shard_calls.hpp"
 #include "synod/runtime/shard/transactions/commit_protocol.hpp"
@@ -285,5 +283,3 @@ class running_transaction : public std::enable_shared_from_this<running_transact
 };
 
 }  // namespace synod::inline SYNOD_ABI::runtime::sharding
-
-#include "synod/base/detail/restore_macros.inc"

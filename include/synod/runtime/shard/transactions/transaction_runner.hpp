@@ -2,15 +2,13 @@
 // Isolated calls and transactions, as bytes. Used in the client's thread unless noted.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <algorithm>
 #include <cstdint>
 #include <memory>
 #include <utility>
 #include <vector>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/runtime/shard/base/shard_key.hpp"
 #include "synod/runtime/shard/transactions/running_transaction.hpp"
 
@@ -18,7 +16,8 @@ namespace synod::inline SYNOD_ABI::runtime::sharding {
 
 inline running_transaction::handler as_transaction_handler(detail::completion<responses> then) {
   return [done = std::move(then)](commit_protocol::ending how, responses results) {
-    how.status == call_status::done ? done(std::move(results)) : done(how.status);
+    how.status == call_status::done ? done(std::move(results))
+                                    : done({how.status, how.rejected_by});
   };
 }
 
@@ -192,5 +191,3 @@ class transaction_runner {
 };
 
 }  // namespace synod::inline SYNOD_ABI::runtime::sharding
-
-#include "synod/base/detail/restore_macros.inc"

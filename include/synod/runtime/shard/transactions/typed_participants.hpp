@@ -2,8 +2,6 @@
 // Encodes keyed calls and the arguments of `transact`, and decodes their responses.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <concepts>
 #include <cstddef>
 #include <cstdint>
@@ -15,14 +13,14 @@
 #include <variant>
 #include <vector>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/base/detail/type_name.hpp"
 #include "synod/runtime/shard/base/call_keys.hpp"
 #include "synod/runtime/shard/base/shard_key.hpp"
 #include "synod/runtime/shard/machine/transaction_hooks.hpp"
 #include "synod/runtime/shard/transactions/call_observer.hpp"
 #include "synod/runtime/shard/transactions/transaction_runner.hpp"
-#include "synod/service/call_type.hpp"
+#include "synod/service/detail/call_type.hpp"
 
 namespace synod::inline SYNOD_ABI::runtime::sharding {
 
@@ -191,8 +189,7 @@ class response_decoder {
     using response = participant_response<Machine, Call>;
     byte_view const bytes = all_[at_++];
     if (!bytes.empty()) {
-      if (auto value = detail::decode_any_form<response>(bytes.subspan(1)))
-        return *std::move(value);
+      if (auto value = detail::decode_response<response>(bytes)) return *std::move(value);
     }
     is_readable_ = false;
     return {};
@@ -235,5 +232,3 @@ class response_decoder {
 };
 
 }  // namespace synod::inline SYNOD_ABI::runtime::sharding
-
-#include "synod/base/detail/restore_macros.inc"

@@ -3,8 +3,6 @@
 // hard state, and a list of voters in place of a membership. Everything else is unchanged.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <cstddef>
 #include <cstdint>
 #include <optional>
@@ -12,8 +10,8 @@
 #include <type_traits>
 
 #include "synod/adapters/rocksdb/detail/records.hpp"
-#include "synod/base/abi.hpp"
-#include "synod/base/fixed_vector.hpp"
+#include "synod/base/detail/abi.hpp"
+#include "synod/base/detail/fixed_vector.hpp"
 #include "synod/raft/hard_state.hpp"
 
 namespace synod::inline SYNOD_ABI::adapters::detail::format_1 {
@@ -119,5 +117,3 @@ result<Record> decode_record(std::uint32_t format, table where, ::rocksdb::Slice
 }
 
 }  // namespace synod::inline SYNOD_ABI::adapters::detail
-
-#include "synod/base/detail/restore_macros.inc"

@@ -10,8 +10,6 @@
 // leaves either format 1, from which the migration starts again, or the finished result.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <rocksdb/db.h>
 #include <rocksdb/write_batch.h>
 
@@ -24,7 +22,7 @@
 #include "synod/adapters/rocksdb/detail/loading.hpp"
 #include "synod/adapters/rocksdb/detail/records.hpp"
 #include "synod/adapters/rocksdb/detail/replay/format_1.hpp"
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 
 namespace synod::inline SYNOD_ABI::adapters::detail {
 
@@ -109,5 +107,3 @@ class migration {
 };
 
 }  // namespace synod::inline SYNOD_ABI::adapters::detail
-
-#include "synod/base/detail/restore_macros.inc"

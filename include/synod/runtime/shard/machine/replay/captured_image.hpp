@@ -2,13 +2,11 @@
 // `action::capture`, with which the backups of protocol 8 made every replica save its state.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <cstddef>
 #include <cstdint>
 #include <span>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/runtime/calls/any_machine.hpp"
 #include "synod/runtime/shard/base/transaction_messages.hpp"
 #include "synod/runtime/shard/machine/shard_versions.hpp"
@@ -27,5 +25,3 @@ std::size_t capture(any_machine const& user, image_header const& header, byte_vi
 }
 
 }  // namespace synod::inline SYNOD_ABI::runtime::sharding::replay
-
-#include "synod/base/detail/restore_macros.inc"

@@ -3,15 +3,13 @@
 // grown since, so the first open rebuilds from the following table what that signature stood for.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <algorithm>
 #include <array>
 #include <cstddef>
 #include <cstdint>
 #include <optional>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/runtime/shard/base/machine_program.hpp"
 
 namespace synod::inline SYNOD_ABI {
@@ -100,5 +98,3 @@ inline std::optional<machine_program> program_with(std::uint64_t signature,
 }
 
 }  // namespace synod::inline SYNOD_ABI::runtime::sharding::replay
-
-#include "synod/base/detail/restore_macros.inc"

@@ -2,10 +2,8 @@
 // Shards that were stored under protocols 8 and 9, before versions had schemas.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
-#include "synod/base/abi.hpp"
-#include "synod/machine/agreed_version.hpp"
+#include "synod/base/detail/abi.hpp"
+#include "synod/machine/detail/agreed_version.hpp"
 #include "synod/machine/detail/call_encoding.hpp"
 #include "synod/runtime/calls/any_machine.hpp"
 #include "synod/runtime/shard/base/ids.hpp"
@@ -27,5 +25,3 @@ inline bool fits_layout(byte_view members, detail::type_view type,
 }
 
 }  // namespace synod::inline SYNOD_ABI::runtime::sharding::replay
-
-#include "synod/base/detail/restore_macros.inc"

@@ -2,13 +2,11 @@
 // A forced recovery under protocol 9 stored the lost nodes, but neither a plan nor a map.
 #pragma once
 
-#include "synod/base/detail/suspend_macros.inc"
-
 #include <algorithm>
 #include <cstdint>
 #include <optional>
 
-#include "synod/base/abi.hpp"
+#include "synod/base/detail/abi.hpp"
 #include "synod/runtime/shard/base/shard_map.hpp"
 #include "synod/runtime/shard/map/control_task.hpp"
 
@@ -32,5 +30,3 @@ inline std::optional<shard_map> recovered_map(control_environment const& node, s
 }
 
 }  // namespace synod::inline SYNOD_ABI::runtime::sharding::replay
-
-#include "synod/base/detail/restore_macros.inc"
