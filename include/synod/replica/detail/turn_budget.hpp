@@ -52,6 +52,7 @@ class turn_budget {
 
  protected:
   ~turn_budget() = default;
+  void set_per_turn(duration per_turn) noexcept { per_turn_ = per_turn; }
 
  private:
   /// A monotonic clock.

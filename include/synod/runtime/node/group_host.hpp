@@ -68,7 +68,10 @@ class group_host {
   void fire_timers(instant now, bool has_output = false) {
     if (has_output && budget.is_spent() && ++postponed_ <= max_postponed) return;
     postponed_ = 0;
-    budget.begin_turn(now - std::exchange(next_timer_, group_timers::never));
+    // Committed entries cannot be shed, and renewals wait behind them. So busy sockets must not
+    // starve the machine.
+    duration const longest{std::exchange(lags_, false) ? settings.election_timeout.ns / 16 : 0};
+    budget.begin_turn(now - std::exchange(next_timer_, group_timers::never), longest);
     timers_.fire(now, [&](group_id id, instant due) {
       Group* const group = groups.find(id);
       if (group == nullptr || group->timer != due) return;
@@ -91,6 +94,7 @@ class group_host {
       if (groups.size() > 1 || group.is_busy)
         set_busy(group, group.log().run_at(next(group.replica().applied())).has_value());
       if (group.replica().has_backlog()) {
+        lags_ |= group.replica().applied() < group.replica().core().commit();
         timers_.set_overdue(group.id(), group.timer, rank_of(group));
       } else if (auto const due = group.next_deadline()) {
         timers_.set(group.id(), group.timer, *due, now, groups.size() > 1);
@@ -178,6 +182,7 @@ class group_host {
 
   host_environment& environment_;
   int postponed_ = 0;
+  bool lags_ = false;  // a group has left committed entries for the next turn
   std::uint64_t busy_groups_ = 0;
   group_timers timers_;
   instant next_timer_ = group_timers::never;

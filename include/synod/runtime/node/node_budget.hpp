@@ -16,17 +16,23 @@ namespace synod::inline SYNOD_ABI::runtime {
 
 class node_budget final : public turn_budget {
  public:
-  explicit node_budget(node_driver& driver) noexcept : driver_(driver) {}
+  explicit node_budget(node_driver& driver) noexcept : turn_budget(shortest), driver_(driver) {}
 
   load_metrics metrics;
 
-  /// Begins a turn, whose timer was `late` by this much.
-  void begin_turn(duration late) noexcept {
+  /// Begins a turn, whose timer was `late` by this much. After a spent turn, it gets half the time
+  /// that the loop has used for other work since, up to `longest`.
+  void begin_turn(duration late, duration longest) noexcept {
     metrics.longest_turn = std::max({metrics.longest_turn, spent(), late});
+    duration share;
+    if (longest > shortest && is_spent()) share.ns = (now() - last_step_end()).ns / 2;
+    set_per_turn(std::max(shortest, std::min(share, longest)));
     renew();
   }
 
  private:
+  static constexpr duration shortest = milliseconds(2);
+
   instant now() const noexcept override { return driver_.now(); }
   instant time_after(std::span<std::byte const> call) noexcept override {
     return driver_.time_after(call);
