@@ -120,10 +120,13 @@ class cluster {
   virtual std::string metrics(std::size_t node) = 0;
   virtual log_index applied(std::size_t node) = 0;
   virtual std::optional<snapshot_info> snapshot(std::size_t node) = 0;
-  virtual detail::node_sim::background_conditions& background(std::size_t node) = 0;
+  virtual detail::node_sim::simulated_driver& driver(std::size_t node) = 0;
   virtual caller local(std::size_t node) = 0;
   virtual caller remote() = 0;
 
+  detail::node_sim::background_conditions& background(std::size_t node) {
+    return driver(node).background;
+  }
   std::uint64_t metric(std::size_t node, std::string const& name) {
     std::string const text = metrics(node);
     return std::stoull(text.substr(text.find("\n" + name + " ") + name.size() + 2));

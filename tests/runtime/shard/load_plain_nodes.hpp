@@ -140,9 +140,7 @@ class plain_nodes final : public cluster {
   std::optional<snapshot_info> snapshot(std::size_t node) override {
     return member(node).log().snapshot();
   }
-  detail::node_sim::background_conditions& background(std::size_t node) override {
-    return nodes_[node - 1].background;
-  }
+  detail::node_sim::simulated_driver& driver(std::size_t node) override { return nodes_[node - 1]; }
   caller local(std::size_t node) override { return nodes_[node - 1].as_caller(); }
   caller remote() override {
     client_computer& client = clients_.emplace_back(world_, net_, 4 + clients_.size(), leader());

@@ -45,8 +45,8 @@ class sharded_nodes final : public cluster {
     auto& disk = *hosts_.at(node).disk;
     return disk.open(0, disk.replica_of(0)).snapshot();
   }
-  detail::node_sim::background_conditions& background(std::size_t node) override {
-    return hosts_.at(node).process->background;
+  detail::node_sim::simulated_driver& driver(std::size_t node) override {
+    return *hosts_.at(node).process;
   }
   caller local(std::size_t node) override { return through(*hosts_.at(node).process); }
   caller remote() override { return through(hosts_.start_client()); }
@@ -132,6 +132,13 @@ class rig {
   void shape_peers(std::uint64_t bytes_per_second, duration one_way = {}) {
     for (std::size_t node = 1; node <= 3; ++node)
       shape(node, node % 3 + 1, bytes_per_second, one_way);
+  }
+
+  /// The node's loop has other work, which takes `span` between any two of its turns.
+  void keep_busy(std::size_t node, duration span) {
+    auto& driver = nodes->driver(node);
+    driver.pause(span);
+    world.at(driver.busy_until() + microseconds(10), [=, this] { keep_busy(node, span); });
   }
 
   void send(caller const& from, request const& what, call_outcomes& into,

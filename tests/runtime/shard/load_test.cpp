@@ -150,6 +150,19 @@ TEST_CASE("a flood of commands and a flood of queries both get served",
   CHECK(reads.done() > 200);
 }
 
+TEST_CASE("other work on the leader's loop leaves the machine a share, and ends no lease",
+          "[other_work_starves_the_machine]") {
+  rig one{each_kind()};
+  one.keep_busy(one.nodes->leader(), milliseconds(25));
+  request const call = request_of(work{microseconds(500)});
+  call_outcomes& flood = one.offer(one.client(), call, 200, milliseconds(100), seconds(6));
+  one.hold_lease(one.client(), seconds(6));
+  one.world.pass(seconds(6));
+  CHECK(flood.done() > 3000);  // a quarter of the loop's time
+  one.world.pass(seconds(3));
+  CHECK(one.violation() == "");
+}
+
 TEST_CASE("busy shards share a node", "[first_groups_take_the_budget][each_group_fills_a_window]") {
   rig one{service_kind::sharded, {.shards = 12}};
   caller const from = one.client();
