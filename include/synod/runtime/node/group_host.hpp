@@ -66,12 +66,12 @@ class group_host {
   /// Also renews the budget, so call it only from the node's alarm. `has_output`: this turn has
   /// something to write or send, which should not wait for another round of commands.
   void fire_timers(instant now, bool has_output = false) {
-    if (has_output && budget.is_spent() && ++postponed_ <= max_postponed) return;
+    if (has_output && budget.is_spent() && !budget.is_starved() && ++postponed_ <= max_postponed)
+      return;
     postponed_ = 0;
-    // Committed entries cannot be shed, and renewals wait behind them. So busy sockets must not
-    // starve the machine.
-    duration const longest{std::exchange(lags_, false) ? settings.election_timeout.ns / 16 : 0};
-    budget.begin_turn(now - std::exchange(next_timer_, group_timers::never), longest);
+    budget.begin_turn(now - std::exchange(next_timer_, group_timers::never));
+    if (!timers_.may_fire(now)) return;
+    budget.catch_up({settings.election_timeout.ns / 16});
     timers_.fire(now, [&](group_id id, instant due) {
       Group* const group = groups.find(id);
       if (group == nullptr || group->timer != due) return;
@@ -94,7 +94,8 @@ class group_host {
       if (groups.size() > 1 || group.is_busy)
         set_busy(group, group.log().run_at(next(group.replica().applied())).has_value());
       if (group.replica().has_backlog()) {
-        lags_ |= group.replica().applied() < group.replica().core().commit();
+        if (group.replica().applied() < group.replica().core().commit())
+          budget.on_lag(group.replica().has_urgent_backlog());
         timers_.set_overdue(group.id(), group.timer, rank_of(group));
       } else if (auto const due = group.next_deadline()) {
         timers_.set(group.id(), group.timer, *due, now, groups.size() > 1);
@@ -182,7 +183,6 @@ class group_host {
 
   host_environment& environment_;
   int postponed_ = 0;
-  bool lags_ = false;  // a group has left committed entries for the next turn
   std::uint64_t busy_groups_ = 0;
   group_timers timers_;
   instant next_timer_ = group_timers::never;

@@ -44,11 +44,15 @@ class group_timers {
         !queue_.empty() && *queue_.next_deadline() + grain_ < now)
       held_until_ = now + drain_time;
   }
+  /// Observes a turn, and returns false during that reading.
+  bool may_fire(instant now) noexcept {
+    observe(now);
+    if (now < held_until_) return false;
+    held_until_ = {};
+    return true;
+  }
   /// Calls `on_due(group, due)`, also for timers that an earlier one has replaced.
   void fire(instant now, auto const& on_due) {
-    observe(now);
-    if (now < held_until_) return;
-    held_until_ = {};
     while (queue_.has_due(now)) {
       instant const due = *queue_.next_deadline();
       on_due(queue_.pop(), due);

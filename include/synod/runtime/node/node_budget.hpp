@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 #include <span>
 
 #include "synod/base/detail/abi.hpp"
@@ -20,18 +21,36 @@ class node_budget final : public turn_budget {
 
   load_metrics metrics;
 
-  /// Begins a turn, whose timer was `late` by this much. After a spent turn, it gets half the time
-  /// that the loop has used for other work since, up to `longest`.
-  void begin_turn(duration late, duration longest) noexcept {
+  /// Begins a turn, whose timer was `late` by this much.
+  void begin_turn(duration late) noexcept {
     metrics.longest_turn = std::max({metrics.longest_turn, spent(), late});
-    duration share;
-    if (longest > shortest && is_spent()) share.ns = (now() - last_step_end()).ns / 2;
-    set_per_turn(std::max(shortest, std::min(share, longest)));
+    set_per_turn(shortest);
     renew();
+  }
+
+  // Committed entries cannot be shed, and renewals wait behind them. So the loop's other work, such
+  // as reading a flood of requests, must not starve the machine.
+
+  /// Committed entries wait for the next turn. `is_urgent`: they hold up a renewal.
+  void on_lag(bool is_urgent) noexcept {
+    if (!lag_began_) lag_began_ = now();
+    is_urgent_ |= is_urgent;
+  }
+  bool is_starved() const noexcept { return owed() > shortest; }
+  /// Lengthens this turn in proportion to the time that they have waited.
+  void catch_up(duration longest) noexcept {
+    if (!lag_began_) return;
+    set_per_turn(std::max(shortest, std::min(owed(), longest)));
+    lag_began_.reset();
+    is_urgent_ = false;
   }
 
  private:
   static constexpr duration shortest = milliseconds(2);
+
+  duration owed() const noexcept {
+    return {lag_began_ ? (now() - *lag_began_).ns / (is_urgent_ ? 1 : 2) : 0};
+  }
 
   instant now() const noexcept override { return driver_.now(); }
   instant time_after(std::span<std::byte const> call) noexcept override {
@@ -43,6 +62,8 @@ class node_budget final : public turn_budget {
   void on_overload() noexcept override { ++metrics.returned_requests; }
 
   node_driver& driver_;
+  std::optional<instant> lag_began_;
+  bool is_urgent_ = false;
 };
 
 }  // namespace synod::inline SYNOD_ABI::runtime
