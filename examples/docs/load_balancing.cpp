@@ -68,8 +68,7 @@ int main() {
 
   // begin ejection
   auto strict = synod::load_balancer<synod::least_request>::make(
-                    {{}, {}, {}, {}}, {},
-                    {.outliers = {.consecutive_failures = 3, .max_ejected_percent = 100}})
+                    {{}, {}, {}, {}}, {}, {.outliers = {.consecutive_failures = 3}})
                     .value();
   // end ejection
   if (strict.size() != 4) return 1;

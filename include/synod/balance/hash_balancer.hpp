@@ -158,9 +158,8 @@ class hash_balancer {
   /// All nodes are healthy at first. `outliers` are as in `load_balancer_options`. Errors:
   /// `bad_option`, `exhausted`.
   static result<hash_balancer> make(Placement nodes, load_factor factor = {},
-                                    outlier_options const& outliers = {
-                                        .max_ejected_percent = 100}) noexcept {
-    auto const detector = outlier_detector::make(outliers);
+                                    outlier_options const& outliers = {}) noexcept {
+    auto const detector = detail::detector_for_balancer(outliers);
     if (!detector) return detector.error();
     auto loads = bounded::make(Placement{}, factor);
     if (!loads) return loads.error();

@@ -30,10 +30,9 @@ struct load_balancer_options {
   /// Room for so many backends; at least for those that are there from the start.
   std::uint32_t capacity = 0;
   zone_rules zones{};
-  /// Who fails more than the others gets nothing for a while (`outlier_detector`). Any number may
-  /// be ejected, since a panic uses all: say so again with options of your own, for which it is 10
-  /// %. Off with `{.consecutive_failures = 0, .minimum_hosts = 0}`.
-  outlier_options outliers{.max_ejected_percent = 100};
+  /// Who fails more than the others gets nothing for a while (`outlier_detector`).
+  /// Off with `{.consecutive_failures = 0, .minimum_hosts = 0}`.
+  outlier_options outliers{};
 };
 
 /// Backends and who gets the next request. A backend is a small number, for tables of the caller's
@@ -64,7 +63,7 @@ class load_balancer {
     for (std::size_t i = 0; i < backends.size(); ++i) {
       if (error const wrong = check(backends[i], i); wrong.code != errc::ok) return wrong;
     }
-    auto const detector = outlier_detector::make(options.outliers);
+    auto const detector = detail::detector_for_balancer(options.outliers);
     if (!detector) return detector.error();
     load_balancer made{new (std::nothrow) pool(policy, options.zones, *detector)};
     error const wrong = made.reserve(detail::max<std::size_t>(backends.size(), options.capacity));

@@ -5,6 +5,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 #include <source_location>
 
 #include "synod/base/compiler.hpp"
@@ -23,8 +24,9 @@ struct outlier_options {
   any_duration max_ejection_time = seconds(300);
   /// Up to so much longer, drawn: with many clients, that not all come back to a host at once.
   any_duration max_ejection_jitter{};
-  double max_ejected_percent = 10;  ///< no ejection beyond this part of all hosts
-  bool always_eject_one = true;     ///< but one, whatever part that is
+  /// No ejection beyond this part of all hosts. Empty: 10, or in a balancer 100.
+  std::optional<double> max_ejected_percent{};
+  bool always_eject_one = true;  ///< but one, whatever part that is
   // By success rate: below the mean by so many standard deviations. Only hosts with enough requests
   // in the last interval count, and nothing is judged on too few of them.
   double deviations = 1.9;
@@ -68,7 +70,8 @@ class outlier_detector {
   /// Refuses percentages and deviations that are no numbers in their range (0 to 100, 0 to a
   /// million), a base time of zero, and a greatest time below the base or beyond 2^60 ns.
   static constexpr result<outlier_detector> make(outlier_options const& options) {
-    if (!(options.max_ejected_percent >= 0 && options.max_ejected_percent <= 100)) {
+    double const percent = options.max_ejected_percent.value_or(0);
+    if (!(percent >= 0 && percent <= 100)) {
       return error{errc::bad_option, "outlier_detector: percentages must be between 0 and 100"};
     }
     if (!(options.deviations >= 0 && options.deviations <= 1e6)) {
@@ -189,8 +192,8 @@ class outlier_detector {
     for (outlier_host const& one : hosts) ejected += one.ejected_ ? 1 : 0;
     double const percent =
         100.0 * static_cast<double>(ejected + 1) / static_cast<double>(hosts.size());
-    bool const may =
-        percent <= options_.max_ejected_percent || (options_.always_eject_one && ejected == 0);
+    bool const may = percent <= options_.max_ejected_percent.value_or(10) ||
+                     (options_.always_eject_one && ejected == 0);
     if (!may) return false;
     std::uint64_t const base = options_.base_ejection_time.ns;
     std::uint64_t const most = options_.max_ejection_time.ns;
@@ -206,4 +209,13 @@ class outlier_detector {
   outlier_options options_;
 };
 
+namespace detail {
+
+/// A balancer may eject any number of backends, because it uses all of them in a panic.
+constexpr result<outlier_detector> detector_for_balancer(outlier_options options) {
+  if (!options.max_ejected_percent) options.max_ejected_percent = std::optional{100.0};
+  return outlier_detector::make(options);
+}
+
+}  // namespace detail
 }  // namespace synod::inline SYNOD_ABI

@@ -213,3 +213,11 @@ TEST_CASE("the part that may be ejected is of the backends, not of the room for 
   four.shares_in(1);
   CHECK(four.pool.state_of(0).ejected != four.pool.state_of(1).ejected);
 }
+
+TEST_CASE("other outlier options leave it at any number of ejected backends", "[balance]") {
+  traffic<round_robin> five{5, {.outliers = {.consecutive_failures = 3}}};
+  five.fails[0] = five.fails[1] = true;
+  five.shares_in(1);
+  CHECK(five.pool.state_of(0).ejected);
+  CHECK(five.pool.state_of(1).ejected);
+}

@@ -26,6 +26,9 @@
 
 namespace synod::inline SYNOD_ABI::adapters::detail {
 
+static_assert(sizeof(::off_t) >= 8,
+              "synod: on a 32-bit system, compile with -D_FILE_OFFSET_BITS=64");
+
 // Functions that return bool set errno on failure.
 
 #if defined(__linux__)
