@@ -7,7 +7,6 @@
 //                                                        `// end host` there
 //   <!-- quote: include/synod/raft/core.hpp -->          its pieces, which lines `// ...` separate,
 //                                                        stand there in this order
-// or is, on a page that says "The code on this page is `FILE`", some region of that file.
 // Indentation that all lines of a piece share does not count. Any other block is an error, and so
 // are examples that no page shows. A page names a header of the library no later than in its first
 // example, so that its readers know what to include.
@@ -94,39 +93,16 @@ bool quotes(lines const& file, lines const& block) {
   return true;
 }
 
-/// The file that a page takes its unmarked blocks from; empty: none.
-std::string source_of(lines const& page) {
-  std::string const says = "The code on this page is `";
-  for (std::string const& line : page) {
-    std::size_t const at = line.find(says);
-    if (at == std::string::npos) continue;
-    std::size_t const begin = at + says.size();
-    return line.substr(begin, line.find('`', begin) - begin);
-  }
-  return {};
-}
-
-bool is_some_region(lines const& file, lines const& block) {
-  return std::any_of(file.begin(), file.end(), [&](std::string const& line) {
-    std::string const begin = "// begin ";
-    return trimmed(line).starts_with(begin) &&
-           without_indentation(region(file, trimmed(line).substr(begin.size()))) == block;
-  });
-}
-
-void check(fs::path const& page, std::size_t line, std::string const& marker, lines const& block,
-           std::string const& source) {
+void check(fs::path const& page, std::size_t line, std::string const& marker, lines const& block) {
   std::istringstream words(marker);
   std::string comment, how, where, name;
   words >> comment >> how >> where >> name;
   bool const marked = comment == "<!--" && (how == "file:" || how == "region:" || how == "quote:");
-  if (!marked) where = source;
-  if (where.empty()) return complain(page, line, "the page does not say from where this is");
+  if (!marked) return complain(page, line, "the page does not say from where this is");
   lines const file = read(root / where);
   if (file.empty()) return complain(page, line, "no such file: " + where);
   shown.insert(where);
-  bool const same = !marked            ? is_some_region(file, block)
-                    : how == "file:"   ? file == block
+  bool const same = how == "file:"     ? file == block
                     : how == "region:" ? without_indentation(region(file, name)) == block
                                        : quotes(file, block);
   if (!same) complain(page, line, "is not what stands in " + where);
@@ -149,7 +125,7 @@ void check(fs::path const& page) {
     if (all[opens] == "```cpp" && std::none_of(all.begin(), shown_until, names_a_header)) {
       complain(page, opens + 1, "the page does not say what to include");
     }
-    check(page, opens + 1, opens == 0 ? "" : all[opens - 1], block, source_of(all));
+    check(page, opens + 1, opens == 0 ? "" : all[opens - 1], block);
   }
 }
 
