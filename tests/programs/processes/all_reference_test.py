@@ -24,9 +24,9 @@ INTERNAL = {
     "shared_log_limits",
 }
 PAGES_OF_PROGRAMS = {
-    "synod-server": ["server"],
-    "synod-etcd": ["server", "etcd-server"],
-    "synod-coordinator": ["server", "coordination"],
+    "synod-server": ["options", "server"],
+    "synod-etcd": ["options", "etcd-server"],
+    "synod-coordinator": ["options", "coordination"],
     "synodctl": ["synodctl"],
     "synod-proxy": ["proxy"],
 }
