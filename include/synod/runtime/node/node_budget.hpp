@@ -33,6 +33,7 @@ class node_budget final : public turn_budget {
 
   /// Committed entries wait for the next turn. `is_urgent`: they hold up a renewal.
   void on_lag(bool is_urgent) noexcept {
+    if (!is_spent()) return;  // they can still run in this turn
     if (!lag_began_) lag_began_ = now();
     is_urgent_ |= is_urgent;
   }

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: BSL-1.0
 // What stands in the database: keys, and values as frames (reflect/frame.hpp) with a length, a
-// version and a checksum of their own. docs/log-stores.md has the format in words.
+// version and a checksum of their own. docs/stored-formats.md has the format in words.
 #pragma once
 
 #include <rocksdb/slice.h>

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: BSL-1.0
-// Segments and batches of a log on plain files, byte by byte (docs/log-stores.md).
+// Segments and batches of a log on plain files, byte by byte (docs/stored-formats.md).
 #pragma once
 
 #include <algorithm>
