@@ -62,9 +62,10 @@ class Upgrade(ProcessCase):
         addresses = free_addresses(9)
         clients, status = addresses[:3], addresses[6:]
         peers = ",".join(f"{n + 1}={addresses[n + 3]}" for n in range(3))
-        nodes = {}
+        nodes, versions = {}, {}
 
         def restart(n, version, max_names=4):
+            versions[n] = version
             if n in nodes:
                 self.assertIsNone(nodes[n].poll(), self.output())
                 nodes[n].kill()
@@ -97,8 +98,8 @@ class Upgrade(ProcessCase):
             for n, version in STEPS:
                 progress()
                 wait_for_protocol("old")
-                # An upgraded leader of a shard rejects it until the last node is upgraded (docs/compatibility.md).
-                expected = "^done$" if kind == "plain" else "^done$|some node does not know"
+                # An upgraded node rejects it until the last one is upgraded (docs/capacity.md), and any may lead.
+                expected = "^done$|some node does not know" if "new" in versions.values() else "^done$"
                 wait_until(lambda expected=expected: re.search(expected, ask(admin, "limit 4")), "a leader")
                 offset += 1
                 self.assertEqual(recreate_topic(admin), offset)
