@@ -186,7 +186,7 @@ if(TEST shard)
     shard_renewals_wait_for_the_link chunks_in_flight_are_repeated chunks_wait_for_replies
     snapshot_rate_is_ignored bursts_start_large each_group_fills_a_window parts_overtake_commits
     large_responses_pile_up batches_never_overlap renewals_wait_for_other_groups
-    time_entries_shrink_the_window other_work_starves_the_machine
+    time_entries_shrink_the_window other_work_starves_the_machine queues_of_both_directions_add_up
     loads_keep_their_bytes growth_outruns_measurements logs_have_no_cap client_buffers_have_no_limit)
 endif()
 synod_mutants(NAME store MUTANTS R24)

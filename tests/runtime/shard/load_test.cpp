@@ -235,6 +235,19 @@ TEST_CASE("a renewal overtakes its own client's backlog on a slow link",
   CHECK(writes.done() == 150);
 }
 
+TEST_CASE("a link that is full in both directions delays no renewal for long",
+          "[heavy][queues_of_both_directions_add_up]") {
+  rig one{each_kind()};
+  one.shape_peers(four_megabits);
+  caller const from = one.nodes->local(one.follower());
+  call_outcomes& writes = one.offer(from, padded(4096), 2, milliseconds(10), seconds(40));
+  call_outcomes& renewals = one.hold_lease(from, seconds(40));
+  one.world.pass(seconds(43));
+  CHECK(one.violation() == "");
+  CHECK(renewals.slowest() < seconds(1));
+  CHECK(writes.done() > 40 * four_megabits / 4096 * 3 / 4);
+}
+
 struct transfer {
   duration took;
   std::uint64_t carried = 0;

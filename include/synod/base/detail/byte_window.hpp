@@ -24,20 +24,22 @@ class byte_window {
   }
 
   /// A byte was acknowledged after `latency`. When it was sent, `in_flight` bytes were in flight,
-  /// which had been sent over a period of `sending`.
-  void on_delivery(std::uint64_t in_flight, duration latency, instant now,
-                   duration sending = {}) noexcept {
+  /// which had been sent over a period of `sending`. For `returning`, a part of the latency, the
+  /// acknowledgment has waited in a queue that a smaller window would not shorten.
+  void on_delivery(std::uint64_t in_flight, duration latency, instant now, duration sending = {},
+                   duration returning = {}) noexcept {
     std::uint64_t const before = bytes(now);
     measured_at_ = now;
+    std::uint64_t const own = latency.ns - returning.ns;
     // Only an almost empty path shows that its latency has risen. One outlier raises it little.
-    base_ = std::min(latency.ns, in_flight <= floor_ + floor_ / 2 ? 2 * base_ + delay_.ns : base_);
+    base_ = std::min(own, in_flight <= floor_ + floor_ / 2 ? 2 * base_ + delay_.ns : base_);
     std::uint64_t const queuing =
         std::max(delay_.ns - std::min(delay_.ns, base_), std::min(2 * base_, max_queuing.ns));
-    if (latency.ns > base_ + queuing) {
+    if (own > base_ + queuing) {
       bytes_ = floor_;
       return;
     }
-    std::uint64_t const aim = base_ + queuing / 4 * 3;
+    std::uint64_t const aim = base_ + queuing / 4 * 3 + returning.ns;
     // Acknowledgments that arrive together must not look like a faster path.
     std::uint64_t const interval = std::max(latency, sending).ns + 1;
     std::uint64_t const eighths = std::min<std::uint64_t>(64, 8 * aim / interval);

@@ -8,7 +8,7 @@
 // | first byte | record   | then                                                     |
 // |------------|----------|----------------------------------------------------------|
 // | 0          | probe    | u64: the bytes of data that were sent before it          |
-// | 1          | echo     | the same number                                          |
+// | 1          | echo     | the same number; optionally u64: its sender's clock, ns  |
 // | 2, 3, 4    | fragment | the next bytes of the frames of that `lane`, by its order |
 #pragma once
 
@@ -122,10 +122,14 @@ class link_lanes {
     std::uint64_t number = 0;
     synod::detail::byte_reader from{record.subspan(1)};
     if (!from.get(number)) return from.error();
-    if (tag == echo_tag) return on_echo(number, clock());
+    if (tag == echo_tag) {
+      std::uint64_t sent_at = 0;
+      return on_echo(number, from.get(sent_at) ? std::optional{sent_at} : std::nullopt, clock());
+    }
     if (out_.size() / 2 > options_.max_queue_bytes)
       return error{errc::bad_input, "link: the peer sends probes, but does not read", 0};
-    append_frame(out_, frame_kind::alive, {}, echo_tag, number);
+    echoed_at_ = clock();
+    append_frame(out_, frame_kind::alive, {}, echo_tag, number, echoed_at_.ns);
     return std::nullopt;
   }
 
@@ -192,17 +196,29 @@ class link_lanes {
         {sent_, sent_ - echoed_, now, probes_.empty() ? duration{} : now - probes_.front().at});
     append_frame(out_, frame_kind::alive, {}, probe_tag, sent_);
   }
-  std::optional<error> on_echo(std::uint64_t number, instant now) {
+  std::optional<error> on_echo(std::uint64_t number, std::optional<std::uint64_t> sent_at,
+                               instant now) {
     if (probes_.empty() || probes_.front().number != number)
       return error{errc::bad_input, "link: an echo without a probe", 1};
     sent_probe const& echoed = probes_.front();
-    window_.on_delivery(echoed.in_flight, now - echoed.at, now, echoed.sending);
+    duration const round_trip = now - echoed.at;
+    if (echoed_at_ < echoed.at) least_delay_.reset();  // the other side has sent little meanwhile
+    window_.on_delivery(echoed.in_flight, round_trip, now, echoed.sending,
+                        sent_at ? wait_of_echo(now.ns - *sent_at, round_trip) : duration{});
     probes_.drop_front(1);
     echoed_ = number;
     is_paced_ = true;
     if (sent_ - probed_ >= fragment_bytes_) probe(now);  // sent before the first echo
     pump(now);
     return std::nullopt;
+  }
+  /// How long it was behind the other side's data. If each side took that for the path's latency,
+  /// their queues would grow in turns. `delay` includes the offset of the two clocks, modulo 2^64.
+  duration wait_of_echo(std::uint64_t delay, duration round_trip) noexcept {
+    std::uint64_t const excess = delay - least_delay_.value_or(delay);
+    std::uint64_t const wait = excess > INT64_MAX ? 0 : std::min(excess, round_trip.ns);
+    least_delay_ = delay - wait;
+    return {wait};
   }
   std::optional<error> reassemble(adapters::byte_buffer& stream, std::span<std::byte const> more,
                                   auto const& deliver) {
@@ -227,7 +243,9 @@ class link_lanes {
   synod::detail::byte_window window_;
   std::array<data_lane, 3> lanes_;
   std::size_t next_lane_ = 0;
-  array_queue<sent_probe> probes_;  // not yet echoed
+  array_queue<sent_probe> probes_;            // not yet echoed
+  std::optional<std::uint64_t> least_delay_;  // of the other side's echoes
+  instant echoed_at_;                         // by this side
   // Positions in the data of all lanes.
   std::uint64_t sent_ = 0;
   std::uint64_t probed_ = 0;
