@@ -127,7 +127,7 @@ class replicated {
     static_assert(detail::is_complete<Promise>,
                   "submit: for a std::future, include synod/service/future.hpp");
     auto* const promise = new Promise;
-    auto future = promise->get_future();
+    auto future = promise->future_from(*target_);
     target_->submit(untyped(call), {promise, &Promise::hear});
     return future;
   }

@@ -385,6 +385,34 @@ TEST_CASE("a callback that would wait for itself ends the program, and says so")
         }) == "service: destroying it from its own callback would deadlock");
 }
 
+TEST_CASE("a callback that waits for a future ends the program, unless the future is ready") {
+  for (bool const takes_reply : {false, true}) {
+    CHECK(test::violation_of([takes_reply] {
+            bank one{alone()};
+            one.submit(totals{}, [&](reply<sums> const&) {
+              auto later = one.submit(totals{});
+              takes_reply ? void(later.get()) : later.wait();
+            });
+            std::this_thread::sleep_for(test::hang_guard());
+          }).starts_with("submit: waiting for this future would deadlock"));
+  }
+
+  bank one{alone()};
+  decltype(one.submit(totals{})) for_loop, for_caller;
+  std::promise<bool> in_loop;
+  std::promise<void> submitted;
+  one.submit(totals{}, [&](reply<sums> const&) {
+    for_loop = one.submit(totals{});
+    for_caller = one.submit(totals{});
+    submitted.set_value();
+  });
+  submitted.get_future().wait();
+  CHECK(for_caller.get().done());
+  for_loop.wait();
+  one.submit(totals{}, [&](reply<sums> const&) { in_loop.set_value(for_loop.get().done()); });
+  CHECK(in_loop.get_future().get());
+}
+
 TEST_CASE("a service that ends with calls under way tells everybody") {
   std::atomic<int> told{0};
   {
