@@ -67,8 +67,8 @@ class electorate {
   using synod_error_type = named_error;
 
   /// `rule` is `more_than(...)`, `at_least(...)` or a quorum system with as many members as there
-  /// are voters. A system decides alone, whatever the voters weigh. If it has the name of any
-  /// voter, voters are matched by name; otherwise voter i is its slot i.
+  /// are voters. A system decides alone, whatever the voters weigh. If it has names, and the
+  /// keys are text or it names any voter, voters are matched by name; otherwise voter i is slot i.
   ///
   /// An error about a voter has its key as the name, and its index as the place: `duplicate`,
   /// `bad_input` (a negative weight), `too_large` (the total weight overflows), `unknown` (the
@@ -233,6 +233,7 @@ class electorate {
     slots.assign(size, absent);
     bool is_by_name = false;
     if constexpr (requires { std::string_view{system.names()[0]}; }) {
+      is_by_name = has_text_key;
       auto const& names = system.names();
       auto const voter_named = name_lookup(made);
       for (std::uint32_t slot = 0; slot < size; ++slot) {
