@@ -16,6 +16,7 @@
 
 #include "synod/base/detail/abi.hpp"
 #include "synod/base/detail/contract.hpp"
+#include "synod/base/detail/random.hpp"
 #include "synod/raft/description.hpp"
 #include "synod/replica/detail/forwarded_request.hpp"
 #include "synod/replica/detail/transport.hpp"
@@ -56,7 +57,9 @@ class asio_transport {
                          self.founders.size() <= max_peer_text,
                      "asio_transport: a name exceeds 64 characters");
     runner_ = std::make_shared<runtime::node_runner>(loop);
-    hub_ = std::make_shared<hub>(runner_->node(), self, chosen, nodes, handler);
+    peer_options own = chosen;
+    own.seed += mix64(self.node.value);  // so that nodes with one seed do not dial together
+    hub_ = std::make_shared<hub>(runner_->node(), self, own, nodes, handler);
   }
   asio_transport(asio_transport&&) noexcept = default;
   asio_transport& operator=(asio_transport&&) = delete;
