@@ -88,7 +88,8 @@ if(TEST service_tcp)
     founds_before_listening old_copies_start_again
     old_programs_join newcomers_get_retired_calls newcomers_start_once refusals_keep_the_address
     saves_faster_than_the_disk the_removed_ask_to_join waits_for_absent_newcomers wrong_addresses_part_nodes
-    growth_is_saved_in_place ignores_space_of_peers log_outgrows_the_disk failed_snapshots_are_forgotten)
+    growth_is_saved_in_place ignores_space_of_peers log_outgrows_the_disk failed_snapshots_are_forgotten
+    versions_bootstrap_together)
 endif()
 if(TEST adapters_rocksdb)
   synod_mutants(NAME adapters_rocksdb MUTANTS rocksdb_cleans_a_replaced_directory)

@@ -126,6 +126,17 @@ TEST_CASE_METHOD(evolving_service, "records go through three versions under load
   CHECK(!has_reported("diverged"));
 }
 
+TEST_CASE_METHOD(evolving_service, "programs with different versions do not bootstrap together",
+                 "[service]") {
+  run<first>(1);
+  run<third>(2);
+  REQUIRE(test::eventually([&] { return has_reported("bootstrap with one program"); }));
+
+  run<third>(1);
+  client<third> newest{client_of()};
+  CHECK(newest.call(list_items{}).value().at("sample").cents == 500);
+}
+
 }  // namespace
 }  // namespace evolution_test
 // NOLINTEND(bugprone-chained-comparison)

@@ -101,6 +101,7 @@ class history_guard {
       claim.receiver.incarnation = noted_incarnation(log_, peer).value_or(0);
     claim.rule = rule_.summary();
     claim.platform = options_.tuning.platform;
+    claim.initial_version = initial_version();
     return encode_claim(claim);
   }
   /// Why the sender of this hello is rejected; empty if it is admitted. May fence this node.
@@ -114,6 +115,11 @@ class history_guard {
     if (!rule_.matches(*claim->rule))
       return adapters::refused_for(adapters::hello_refusal::another_quorum_rule,
                                    hello.from.node.value, hello.to.value);
+    // The initial state of one program would count as migrated to the version of the other.
+    if (auto const own = initial_version();
+        own && claim->initial_version && own != claim->initial_version)
+      return adapters::refused_for(adapters::hello_refusal::another_initial_version,
+                                   *claim->initial_version, *own);
     if (claim->platform.empty() || options_.tuning.platform.empty() ||
         claim->platform == options_.tuning.platform)
       return std::nullopt;
@@ -237,6 +243,13 @@ class history_guard {
   }
 
  private:
+  std::optional<std::uint32_t> initial_version() const {
+    if (options_.joins || !is_unused(log_)) return std::nullopt;
+    std::uint32_t sum = 0;
+    for (machine_version const& each : replica_.machine().inner().known_versions())
+      sum += each.rules;
+    return sum;
+  }
   durable_position position() const noexcept {
     return position_in(log_, replica_.core().leadership().ballot);
   }
