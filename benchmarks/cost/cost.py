@@ -2,6 +2,11 @@
 """Counts the instructions of the hot paths with callgrind: cost.py PROGRAMS [budgets | table]
 
 `budgets` exits with 1 if a row costs more than its budget. `table` prints the cost of a durable write by layer.
+
+Three durable nodes in one process take 64-byte writes from 256 callers, as a plain service and with 128 groups. The
+clock is simulated, at 8 µs per write, so a slow run has the same batches. The kernel's instructions are not counted,
+and library code counts for the layer that calls it. A copy is a call of `memcpy`, and a wake-up is a send or a signal
+that can wake another thread.
 """
 
 import subprocess

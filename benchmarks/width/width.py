@@ -1,5 +1,10 @@
 #!/usr/bin/env python3
-"""Runs the width programs and flags operations that grow faster than their job, or are slower than a sibling."""
+"""Runs the width programs and flags operations that grow faster than their job, or are slower than a sibling.
+
+It times the placements, tallies and balancers at 100, 1,000 and 10,000 nodes, also with small zones, extreme weights,
+hot keys and long lists of changes. Times exclude page faults. An operation may take twice as long as a sibling that
+does the same job, and a change of nodes 1.5 times as long as `make`. A flag without a known reason fails the run.
+"""
 
 import argparse
 import math

@@ -4,7 +4,7 @@
 // Each epoch has its acceptors, and is a CASPaxos of its own. It ends with a value that names the
 // next acceptors. Nobody changes such a value, so only one is ever chosen, and the next epoch
 // begins with it. A node enters an epoch only together with a value of that epoch, and refuses
-// earlier ones from then on. Why not by the paper's steps: docs/decisions, "A register has epochs".
+// earlier ones from then on. docs/internals.md explains why it does not take the paper's steps.
 // Its names are public; its path is not.
 #pragma once
 

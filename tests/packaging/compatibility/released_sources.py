@@ -68,8 +68,8 @@ def apply_upgrade_steps(tree: Path) -> None:
 def named_paths(tree: Path) -> set[str]:
     """The public headers that a page or an example names, with or without `synod/`."""
     pages = [tree / "README.md", *(tree / "docs").glob("*.md")]
-    pages.remove(tree / "docs/compatibility.md")  # it names the paths of earlier releases
-    pages.remove(tree / "docs/request-path.md")  # it names source files for contributors, not paths to include
+    # These name the paths of earlier releases, or source files for contributors.
+    pages = [page for page in pages if page.stem not in ("compatibility", "request-path", "internals")]
     text = "\n".join(file.read_text(encoding="utf-8") for file in pages + example_files(tree, "*.[ch]pp"))
     paths = {f"synod/{name}" for name in re.findall(r"(?:\bsynod/|`)(?:synod/)?([\w/]+\.hpp)", text)}
     return {path for path in paths if "/detail/" not in path and (tree / "include" / path).is_file()}
