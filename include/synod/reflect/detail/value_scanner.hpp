@@ -59,8 +59,9 @@ class value_scanner {
       case type_kind::time: return skip_members(at, depth + 1, containers);
       case type_kind::variant:
         return read(1, count) && (!at.target || at.target.child(count)) &&
-               skip(at.below(type.child(count), at.target.child(count), count), depth + 1,
-                    containers);
+               skip(at.below(type.child(count), at.target.child(count),
+                             static_cast<std::size_t>(count)),
+                    depth + 1, containers);
       case type_kind::ancestor: {
         path const* outer = at.outer;
         for (count = type.amount(); outer != nullptr && count != 0; --count) outer = outer->outer;

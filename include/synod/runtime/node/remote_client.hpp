@@ -72,7 +72,7 @@ class remote_client : private link_protocol {
     if (is_new) links_.set_address(found->second, at);
     return found->second;
   }
-  std::uint64_t servers() const noexcept { return keys_.size(); }
+  std::size_t servers() const noexcept { return keys_.size(); }
   /// Set if no server has ever accepted this client, and each has rejected its TLS settings, its
   /// cluster name or its types. Later failures may be those of a renewal or of an upgrade, so calls
   /// outlast them.
