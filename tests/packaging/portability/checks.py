@@ -43,7 +43,7 @@ def run(*command: str | Path, **environment: str) -> None:
 def headers(with_io: bool) -> list[str]:
     """Every header but those on RocksDB and other systems' client libraries; without I/O, those that reach no adapter of the system."""
     found = sorted(str(path.relative_to(INCLUDE)) for path in INCLUDE.rglob("*.hpp"))
-    left_out = "rocksdb" if with_io else r"supported_system|adapters/\w+/|^synod/(admin|backend|check_backend|client|redis_tls|service|service_implementation|sharded_(client|service|implementation)|service/asio|tls)\."
+    left_out = "rocksdb" if with_io else r"supported_system|runtime/asio/|adapters/\w+/|^synod/(admin|backend|check_backend|client|redis_tls|service|service_implementation|sharded_(client|service|implementation)|service/asio|tls)\."
     return [name for name in found if not re.search(rf"/(consul|etcd|http|kubernetes|redis|zookeeper)[./]|{left_out}", name)]
 
 
