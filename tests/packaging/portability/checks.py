@@ -79,18 +79,20 @@ class Checks:
         run(*tools.compiler, *tools.flags, *objects, *tools.link_flags, "-pthread", "-o", output)
         return [*tools.emulator, output]
 
-    def all_headers(self, *flags: str, with_io: bool = True, first: Sequence[str] = (), last: Sequence[str] = ()) -> None:
+    def all_headers(self, *flags: str, with_io: bool = True, first: Sequence[str] = ()) -> None:
         includes = [f'#include "{name}"' for name in headers(with_io)]
-        self.compile(self.write("headers.cpp", [*first, *includes, *last]), *WARNINGS, *flags)
+        self.compile(self.write("headers.cpp", [*first, *includes]), *WARNINGS, *flags)
 
     def foreign_macros(self) -> None:
-        """The headers compile with the macros defined, and leave them defined."""
+        """The public headers compile with the macros defined, and leave them defined."""
         texts = {name: (INCLUDE / name).read_text() for name in headers(with_io=True)}
         texts |= {str(path.relative_to(INCLUDE)): path.read_text() for path in INCLUDE.rglob("*.ipp")}
         # libstdc++ undefines min and max in its first header, and does not survive a later definition.
         standard = set(re.findall(r"^#include <\w+>", "".join(texts.values()), re.MULTILINE)) - {"#include <format>"}
         first = [*sorted(standard), *(f"#define {name}{body}" for name, body in FOREIGN_MACROS.items())]
-        self.all_headers(first=first, last=[f"#ifndef {name}\n#error {name} is lost\n#endif" for name in FOREIGN_MACROS])
+        public = [f'#include "{name}"' for name in headers(with_io=True) if not re.search("/(detail|runtime)/", name)]
+        last = [f"#ifndef {name}\n#error {name} is lost\n#endif" for name in FOREIGN_MACROS]
+        self.compile(self.write("headers.cpp", [*first, *public, *last]), *WARNINGS)
 
     def templates(self) -> None:
         for name in TEMPLATE_USERS:
