@@ -83,16 +83,16 @@ inline membership three() {
 }
 
 inline std::vector<std::byte> random_bytes(splitmix64& draw, std::size_t n) {
-  std::vector<std::byte> bytes(n);
-  for (std::byte& b : bytes) b = static_cast<std::byte>(draw());
-  return bytes;
+  std::vector<std::byte> drawn(n);
+  for (std::byte& b : drawn) b = static_cast<std::byte>(draw());
+  return drawn;
 }
 
 /// A snapshot of so many bytes of state.
 inline std::vector<std::byte> framed_snapshot(splitmix64& draw, std::size_t n) {
-  std::vector<std::byte> bytes = random_bytes(draw, frame_overhead + n);
-  REQUIRE(seal_frame(3, n, bytes));
-  return bytes;
+  std::vector<std::byte> drawn = random_bytes(draw, frame_overhead + n);
+  REQUIRE(seal_frame(3, n, drawn));
+  return drawn;
 }
 
 /// One thing that is done to a log.

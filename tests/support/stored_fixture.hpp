@@ -31,9 +31,9 @@ class stored_fixture : public scratch_directory {
 };
 
 inline std::string file_contents(fs::path const& file) {
-  std::string bytes(static_cast<std::size_t>(fs::file_size(file)), '\0');
-  std::ifstream(file, std::ios::binary).read(bytes.data(), std::ssize(bytes));
-  return bytes;
+  std::string contents(static_cast<std::size_t>(fs::file_size(file)), '\0');
+  std::ifstream(file, std::ios::binary).read(contents.data(), std::ssize(contents));
+  return contents;
 }
 
 /// The hash of each file, to check that a directory has not changed.
