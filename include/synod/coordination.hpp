@@ -5,6 +5,7 @@
 
 #include "synod/base/detail/suspend_macros.inc"
 
+#include "synod/base/result.hpp"  // first, which shortens its compile errors
 #include "synod/coordination/admin.hpp"
 #include "synod/coordination/counter.hpp"
 #include "synod/coordination/election.hpp"

@@ -84,7 +84,8 @@ concept misspelled_vote =
     converts_to_vote<Yes> || (std::same_as<Given, bool> && !std::same_as<Voter, bool>);
 
 template <class Voter>
-concept compares_by_value = !std::is_same_v<Voter, char const*> && !std::is_same_v<Voter, char*>;
+inline constexpr bool compares_by_value =
+    !std::is_same_v<Voter, char const*> && !std::is_same_v<Voter, char*>;
 
 /// A standard string or view with the default traits, recognized without its header.
 template <class Voter>
