@@ -12,6 +12,11 @@ from pathlib import Path
 
 ROOT = Path(__file__).resolve().parents[2]
 MAX_LINES = 15
+# What g++ 16 prints and g++ 12 does not: synod's source under each `required from`, and the hint at a flag.
+QUOTE = r"(?:\n +\d* *\|.*)*"
+ADDED_BY_GCC = re.compile(
+    rf"^(.*/include/synod/.* required from .*){QUOTE}|\n.* note: use '-fdiagnostics-all-candidates'.*{QUOTE}", re.MULTILINE
+)
 
 
 @dataclass
@@ -56,7 +61,7 @@ def precompiled(compiler, text, folder):
     return ["-include", header]
 
 
-def fault_of(slip, done):
+def fault_of(slip, done, is_plain):
     if done.returncode == 0:
         return "it compiles"
     errors = re.findall(r"^.*error: .*", done.stderr, re.MULTILINE)
@@ -64,12 +69,13 @@ def fault_of(slip, done):
         return f"the first error does not match `{slip.expect}`"
     if not re.search(slip.shows, done.stderr, re.DOTALL):
         return f"the output does not match `{slip.shows}`"
-    if slip.max_lines and done.stderr.count("\n") > slip.max_lines:
+    counted = ADDED_BY_GCC.sub(r"\1", done.stderr) if is_plain else done.stderr
+    if slip.max_lines and counted.count("\n") > slip.max_lines:
         return f"the output has more than {slip.max_lines} lines"
     return None
 
 
-def passes(file, compiler, only):
+def passes(file, compiler, only, is_plain):
     text = file.read_text()
     slips = [slip for slip in slips_in(text) if only in (None, slip.number)]
     if not slips:
@@ -83,7 +89,7 @@ def passes(file, compiler, only):
             return False
         for slip in slips:
             done = run([*command, f"-DSLIP={slip.number}"])
-            fault = fault_of(slip, done)
+            fault = fault_of(slip, done, is_plain)
             faults.append(fault)
             print(f"{file.name}: slip {slip.number}: {len(done.stderr.splitlines())} lines", f"FAILED: {fault}" if fault else "")
             if fault or only:
@@ -102,7 +108,7 @@ def main():
     synod = ROOT / "include"
     others = [f"-I{folder}" for folder in options.includes.split(";") if folder and Path(folder).resolve() != synod]
     compiler = [options.cxx, "-std=c++20", "-w", "-I" if options.plain else "-isystem", synod, *others]
-    failed = [file for file in options.files if not passes(file, compiler, options.slip)]
+    failed = [file for file in options.files if not passes(file, compiler, options.slip, options.plain)]
     return 1 if failed else 0
 
 
