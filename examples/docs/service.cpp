@@ -136,8 +136,8 @@ int main() {
 
   std::atomic<int> last{0};
   // begin submit
-  std::future<synod::reply<int>> later = machine.submit(add{1});  // many can be in flight
-  machine.submit(add{1}, [&](synod::reply<int> const& reply) {    // runs in the service's thread
+  auto later = machine.submit(add{1});  // a std::future<synod::reply<int>>; many can be in flight
+  machine.submit(add{1}, [&](synod::reply<int> const& reply) {  // runs in the service's thread
     last = reply ? *reply : -1;
   });
   // end submit

@@ -37,8 +37,8 @@ class call_future : public std::future<Reply> {
     SYNOD_EXPECTS_OF(by,
                      delivers_ != std::this_thread::get_id() ||
                          this->wait_for(std::chrono::seconds{0}) == std::future_status::ready,
-                     "submit: waiting for this future would deadlock on the event loop's thread; "
-                     "pass a callback instead");
+                     "submit: waiting for this future would deadlock, because this thread delivers "
+                     "its reply; pass a callback, or in virtual time use call or pass");
   }
 
   std::thread::id delivers_;  // known only if that thread has submitted the call
@@ -48,7 +48,7 @@ template <class Answer>
 struct call_promise : std::promise<reply<Answer>> {
   call_future<reply<Answer>> future_from(call_target& target) {
     scheduler const* const loop = target.timers();
-    bool const is_in_loop = loop != nullptr && !loop->can_block();
+    bool const is_in_loop = loop != nullptr && (!loop->has_thread() || !loop->can_block());
     return {this->get_future(), is_in_loop ? std::this_thread::get_id() : std::thread::id{}};
   }
   static void hear(void* who, call_status status, void* answer) {

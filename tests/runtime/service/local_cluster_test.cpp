@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "synod/base/detail/random.hpp"
+#include "synod/service/future.hpp"
 #include "tests/support/catch.hpp"
 #include "tests/support/repetitions.hpp"
 #include "tests/support/violation.hpp"
@@ -232,6 +233,17 @@ TEST_CASE("a machine that throws ends the program with the entry, the call and t
           (void)three.call(remove_once{"ann"});
           (void)three.call(remove_once{"ann"});
         }).find("remove_once) threw map::at") != std::string::npos);
+}
+
+TEST_CASE("a future is ready once virtual time has passed; a wait before that ends the program") {
+  CHECK(test::violation_of([] {
+          local_cluster<raffle> one{1};
+          one.submit(draw{}).wait();
+        }).starts_with("submit: waiting for this future would deadlock"));
+  local_cluster<raffle> one{1};
+  auto later = one.submit(draw{});
+  one.pass(seconds(5));
+  CHECK(later.get().done());
 }
 
 struct starved {

@@ -59,6 +59,7 @@ class virtual_client : public detail::call_target, public detail::scheduler {
   detail::scheduler* timers() noexcept override { return this; }
 
   bool can_block() const override { return !is_in_callback_; }
+  bool has_thread() const override { return false; }
   void run_until(bool const& is_done) override {
     instant const limit = now() + hours(25);
     while (!is_done) {

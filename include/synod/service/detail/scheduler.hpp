@@ -38,6 +38,7 @@ class scheduler {
   virtual instant now() const = 0;
   /// False in the thread that delivers replies.
   virtual bool can_block() const = 0;
+  virtual bool has_thread() const { return true; }
   /// A scheduler without a thread runs until `is_done`. Others return immediately.
   virtual void run_until([[maybe_unused]] bool const& is_done) {}
   /// Who and when this is; empty in virtual time.

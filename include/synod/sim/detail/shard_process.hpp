@@ -72,6 +72,7 @@ class shard_process final : public detail::node_sim::simulated_driver,
     return running_host = host_, detail::node_sim::simulated_driver::now();
   }
   bool can_block() const override { return !world_.is_running(); }
+  bool has_thread() const override { return false; }
   void run_until(bool const& is_done) override { world_.run_until(is_done); }
 
   std::size_t host() const noexcept { return host_; }
