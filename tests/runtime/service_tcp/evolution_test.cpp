@@ -128,11 +128,12 @@ TEST_CASE_METHOD(evolving_service, "records go through three versions under load
 
 TEST_CASE_METHOD(evolving_service, "programs with different versions do not bootstrap together",
                  "[service]") {
+  bool const has_same_number = GENERATE(false, true);  // then only a member differs
   run<first>(1);
-  run<third>(2);
+  has_same_number ? run<second>(2) : run<third>(2);
   REQUIRE(test::eventually([&] { return has_reported("bootstrap with one program"); }));
 
-  run<third>(1);
+  for (std::size_t const id : {1U, 2U}) run<third>(id);
   client<third> newest{client_of()};
   CHECK(newest.call(list_items{}).value().at("sample").cents == 500);
 }

@@ -249,7 +249,7 @@ TEST_CASE("the longest hello with the longest claim fits the limit of earlier pr
   claim.history.disks.resize(max_service_nodes);
   claim.rule.emplace();
   claim.platform.assign(runtime::max_platform_bytes, 'x');
-  claim.initial_version = 7;
+  claim.initial_machine = 7;
   CHECK(synod::runtime::peer_frame_bytes(encode_claim(claim).size(), hello) <=
         runtime::max_received_hello_bytes);
 }

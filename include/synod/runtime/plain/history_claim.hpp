@@ -37,8 +37,8 @@ struct history_claim {
   // From `one_history_version` on, and only after a hello.
   std::optional<quorum_summary> rule = {};
   std::string platform = {};  ///< see `service_tuning`; sent with the `rule`
-  /// The `version` of an initial member without entries, summed over all parts. After the `rule`.
-  std::optional<std::uint32_t> initial_version = {};
+  /// Of an initial member without entries: a hash of its versions and types. After the `rule`.
+  std::optional<std::uint32_t> initial_machine = {};
 };
 
 inline constexpr std::size_t max_platform_bytes = 24;
@@ -47,7 +47,7 @@ inline constexpr std::size_t max_platform_bytes = 24;
 /// are at most 7 disks and no `rule`, and otherwise `max_received_hello_bytes`.
 inline std::vector<std::byte> encode_claim(history_claim const& claim) {
   auto const& [history, has_entries, receiver, founders, shared, generation, applies_for,
-               logs_no_members, members, applies_at, rule, platform, initial_version] = claim;
+               logs_no_members, members, applies_at, rule, platform, initial_machine] = claim;
   std::vector<std::byte> bytes;
   auto const append_mark = [&](durable_mark const& mark) {
     machine::detail::append(bytes, mark.incarnation, mark.life.value, mark.position.term,
@@ -76,15 +76,15 @@ inline std::vector<std::byte> encode_claim(history_claim const& claim) {
   machine::detail::append(bytes, rule->for_sizes, rule->for_voters);
   bytes.push_back(static_cast<std::byte>(rule->voters.size()));
   for (node_id const voter : rule->voters) machine::detail::append(bytes, voter.value);
-  if (initial_version) machine::detail::append(bytes, *initial_version);
+  if (initial_machine) machine::detail::append(bytes, *initial_machine);
   return bytes;
 }
 
-/// Ignores bytes after the `initial_version`, which later protocols may add.
+/// Ignores bytes after the `initial_machine`, which later protocols may add.
 inline std::optional<history_claim> decode_claim(std::span<std::byte const> bytes) {
   history_claim claim;
   auto& [history, has_entries, receiver, founders, shared, generation, applies_for, logs_no_members,
-         members, applies_at, rule, platform, initial_version] = claim;
+         members, applies_at, rule, platform, initial_machine] = claim;
   synod::detail::byte_reader from{bytes};
   auto const read = [&](auto&... fields) { return (from.get(fields) && ...); };
   auto const read_mark = [&](durable_mark& mark) {
@@ -127,7 +127,7 @@ inline std::optional<history_claim> decode_claim(std::span<std::byte const> byte
   for (node_id& voter : rule->voters) {
     if (!read(voter.value)) return std::nullopt;
   }
-  if (!from.at_end() && !read(initial_version.emplace())) return std::nullopt;
+  if (!from.at_end() && !read(initial_machine.emplace())) return std::nullopt;
   return rule->is_valid() ? std::optional{std::move(claim)} : std::nullopt;
 }
 

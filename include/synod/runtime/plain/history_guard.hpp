@@ -101,7 +101,7 @@ class history_guard {
       claim.receiver.incarnation = noted_incarnation(log_, peer).value_or(0);
     claim.rule = rule_.summary();
     claim.platform = options_.tuning.platform;
-    claim.initial_version = initial_version();
+    claim.initial_machine = initial_machine();
     return encode_claim(claim);
   }
   /// Why the sender of this hello is rejected; empty if it is admitted. May fence this node.
@@ -115,11 +115,11 @@ class history_guard {
     if (!rule_.matches(*claim->rule))
       return adapters::refused_for(adapters::hello_refusal::another_quorum_rule,
                                    hello.from.node.value, hello.to.value);
-    // The initial state of one program would count as migrated to the version of the other.
-    if (auto const own = initial_version();
-        own && claim->initial_version && own != claim->initial_version)
-      return adapters::refused_for(adapters::hello_refusal::another_initial_version,
-                                   *claim->initial_version, *own);
+    // The first announcement would stop the older program, or misstate the initial state's version.
+    if (auto const own = initial_machine();
+        own && claim->initial_machine && own != claim->initial_machine)
+      return adapters::refused_for(adapters::hello_refusal::another_initial_machine,
+                                   *claim->initial_machine, *own);
     if (claim->platform.empty() || options_.tuning.platform.empty() ||
         claim->platform == options_.tuning.platform)
       return std::nullopt;
@@ -243,12 +243,13 @@ class history_guard {
   }
 
  private:
-  std::optional<std::uint32_t> initial_version() const {
+  std::optional<std::uint32_t> initial_machine() const {
     if (options_.joins || !is_unused(log_)) return std::nullopt;
-    std::uint32_t sum = 0;
-    for (machine_version const& each : replica_.machine().inner().known_versions())
-      sum += each.rules;
-    return sum;
+    std::vector<machine_version> known = replica_.machine().inner().known_versions();
+    for (machine_version& each : known) synod::detail::drop_names(each);
+    synod::detail::fingerprint_fold fold;
+    fold.add(known);
+    return static_cast<std::uint32_t>(fold.value());
   }
   durable_position position() const noexcept {
     return position_in(log_, replica_.core().leadership().ballot);

@@ -89,9 +89,9 @@ enum class hello_refusal : std::uint8_t {
   not_added,                ///< no administrator has added node `found`
   not_a_node,               ///< the certificate of node `found` does not name its host, `expected`
   lacks_rules,              ///< to a client: see `access_requirement`
-  another_initial_version,  ///< of the state machine, and neither of the two has entries
+  another_initial_machine,  ///< other versions or types, and neither of the two has entries
 };
-constexpr hello_refusal last_value(hello_refusal) { return hello_refusal::another_initial_version; }
+constexpr hello_refusal last_value(hello_refusal) { return hello_refusal::another_initial_machine; }
 
 namespace detail {
 inline constexpr char const* lacks_rules_text =
@@ -209,9 +209,9 @@ inline std::string to_text(peer_refusal const& r) {
              ": add that to its subjectAltName, or give all nodes `node_names` or "
              "`peer_authorities`";
     case hello_refusal::lacks_rules: return detail::lacks_rules_text;
-    case hello_refusal::another_initial_version:
-      return "another `version` of the state machine" + instead +
-             ": bootstrap with one program, and upgrade afterwards";
+    case hello_refusal::another_initial_machine:
+      return "another version of the state machine: bootstrap with one program, and upgrade "
+             "afterwards";
   }
   return "unknown reason";
 }
