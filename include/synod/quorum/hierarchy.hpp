@@ -9,6 +9,7 @@
 #include <cstdint>
 #include <initializer_list>
 #include <span>
+#include <type_traits>
 
 #include "synod/base/result.hpp"
 #include "synod/quorum/detail/slot_index.hpp"
@@ -37,14 +38,17 @@ template <std::size_t Capacity>
 class basic_hierarchy {
   static_assert(Capacity <= max_members, "hierarchy: at most 65535 members");
 
+  // A dependent type, so that including this header does not instantiate the span.
+  using grouped_span = std::conditional_t<Capacity <= max_members, std::span<grouped const>, void>;
+
  public:
   /// Of nobody: no quorum.
   constexpr basic_hierarchy() = default;
 
-  /// `members[slot]` tells group and weight. Errors: `empty` (no members, or none has a group and a
-  /// weight), `too_large` (more than Capacity, place: how many; or the weight of a group leaves 64
-  /// bits, place: the member that does it).
-  static constexpr result<basic_hierarchy> make(std::span<grouped const> members) noexcept {
+  /// `members` is a `std::span<grouped const>`, by slot. Errors: `empty` (no members, or none has a
+  /// group and a weight), `too_large` (more than Capacity, place: how many; or the weight of a
+  /// group leaves 64 bits, place: the member that does it).
+  static constexpr result<basic_hierarchy> make(grouped_span members) noexcept {
     if (members.empty()) return error{errc::empty, "hierarchy: no members", 0};
     if (members.size() > Capacity) {
       return error{errc::too_large,
@@ -83,7 +87,7 @@ class basic_hierarchy {
     return made;
   }
   static constexpr result<basic_hierarchy> make(std::initializer_list<grouped> members) noexcept {
-    return make(std::span<grouped const>{members});
+    return make(grouped_span{members});
   }
   /// Groups of the same size, each member of weight 1; slots group by group. Errors: `empty` (no
   /// groups, or nobody in them), `too_large` (more than Capacity members; place: the number of
@@ -98,7 +102,7 @@ class basic_hierarchy {
     for (std::size_t slot = 0; slot < groups * each; ++slot) {
       members[slot].group = static_cast<std::uint32_t>(slot / each);
     }
-    return make(std::span<grouped const>{members}.first(groups * each));
+    return make(grouped_span{members}.first(groups * each));
   }
 
   constexpr std::size_t size() const noexcept { return size_; }

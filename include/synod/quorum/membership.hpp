@@ -15,6 +15,7 @@
 #include "synod/base/detail/fixed_vector.hpp"
 #include "synod/base/detail/ids.hpp"
 #include "synod/base/result.hpp"
+#include "synod/quorum/detail/print_membership.hpp"
 #include "synod/quorum/joint.hpp"
 #include "synod/quorum/majority.hpp"
 #include "synod/quorum/witness.hpp"

@@ -16,7 +16,6 @@
 #include "synod/base/detail/ids.hpp"
 #include "synod/base/named_error.hpp"
 #include "synod/base/result.hpp"
-#include "synod/hash/detail/little_endian.hpp"
 #include "synod/quorum/detail/slot_index.hpp"
 #include "synod/quorum/detail/voter_name.hpp"
 #include "synod/quorum/tally.hpp"
@@ -105,9 +104,12 @@ constexpr std::uint64_t hash_of_name(Voter const& name) noexcept {
   if constexpr (is_plain_text<Voter>) {
     std::uint64_t hash = 0;
     std::size_t at = 0;
-    for (; at + 8 <= name.size(); at += 8)
-      hash = std::rotl(hash * 0x9e3779b97f4a7c15, 29) + load64(name.data() + at);
-    for (; at < name.size(); ++at) hash = hash * 257 + load8(name.data() + at);
+    for (; at + 8 <= name.size(); at += 8) {
+      auto const* const p = name.data() + at;
+      char const word[] = {p[0], p[1], p[2], p[3], p[4], p[5], p[6], p[7]};
+      hash = std::rotl(hash * 0x9e3779b97f4a7c15, 29) + std::bit_cast<std::uint64_t>(word);
+    }
+    for (; at < name.size(); ++at) hash = hash * 257 + static_cast<unsigned char>(name[at]);
     return hash;
   } else if constexpr (std::integral<Voter>) {
     return static_cast<std::uint64_t>(name);

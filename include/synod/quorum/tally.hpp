@@ -181,8 +181,9 @@ class tally {
   System system_{};
 };
 
-template <std::integral Voters>
-tally(Voters) -> tally<majority>;
+// `System` is a parameter so that only a use of this guide checks the concept.
+template <std::integral Voters, class System = majority>
+tally(Voters) -> tally<System>;
 
 }  // namespace synod::inline SYNOD_ABI
 

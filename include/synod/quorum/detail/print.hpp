@@ -9,7 +9,6 @@
 
 #include "synod/base/detail/error.hpp"
 #include "synod/quorum/byzantine.hpp"
-#include "synod/quorum/detail/print_membership.hpp"
 #include "synod/quorum/fast.hpp"
 #include "synod/quorum/flexible.hpp"
 #include "synod/quorum/grid.hpp"
