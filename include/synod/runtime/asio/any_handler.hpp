@@ -4,7 +4,6 @@
 #pragma once
 
 #include <boost/asio/io_context.hpp>
-#include <boost/asio/ip/tcp.hpp>
 #include <boost/asio/post.hpp>
 #include <boost/asio/steady_timer.hpp>
 #include <cstddef>
@@ -33,7 +32,12 @@ class any_handler {
   ~any_handler() { held_->~base(); }
 
   void operator()(error_code failed = {}, std::size_t bytes = 0) { held_->call(failed, bytes); }
-  void operator()(error_code failed, boost::asio::ip::tcp::endpoint const&) { (*this)(failed); }
+  /// A template, so that programs on the compiled library need not parse Asio's sockets.
+  template <class Endpoint>
+    requires std::is_class_v<Endpoint>
+  void operator()(error_code failed, Endpoint const& /*connected*/) {
+    (*this)(failed);
+  }
 
  private:
   struct base {
