@@ -8,6 +8,7 @@
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
+#include <cstring>
 #include <optional>
 #include <span>
 #include <string>
@@ -83,8 +84,7 @@ inline std::vector<std::byte> confirmed_status_query() {
 }
 inline bool has_admin_prefix(std::span<std::byte const> bytes) noexcept {
   return bytes.size() >= admin_prefix.size() &&
-         std::ranges::equal(bytes.first(admin_prefix.size()),
-                            std::as_bytes(std::span{admin_prefix}));
+         std::memcmp(bytes.data(), admin_prefix.data(), admin_prefix.size()) == 0;
 }
 /// A request or a response.
 template <class T>

@@ -36,12 +36,15 @@ class cluster_clock {
   void note(node_id from, std::uint64_t unix_ms, instant now) {
     std::erase_if(readings_, [&](auto const& each) { return now - each.second.at > max_age; });
     readings_[from] = {offset_of(std::min(unix_ms, synod::detail::max_unix_ms), now), now};
-    std::vector<std::int64_t> offsets;
+    // Unsigned and biased, which shares the code that other users of this vector have instantiated.
+    constexpr std::uint64_t bias = std::uint64_t{1} << 63U;
+    std::vector<std::uint64_t> offsets;
     offsets.reserve(readings_.size());
-    for (auto const& each : readings_) offsets.push_back(each.second.offset);
+    for (auto const& each : readings_)
+      offsets.push_back(static_cast<std::uint64_t>(each.second.offset) + bias);
     auto const middle = offsets.begin() + (std::ssize(offsets) - 1) / 2;
-    std::ranges::nth_element(offsets, middle);
-    median_ = *middle;
+    std::nth_element(offsets.begin(), middle, offsets.end());
+    median_ = static_cast<std::int64_t>(*middle - bias);
   }
 
   /// 0 if it is unknown: in a group of several `voters`, no clock counts alone.

@@ -109,9 +109,10 @@ class hosted_group {
     std::optional<std::uint64_t> synod_date(instant now) const noexcept {
       if (!group.replica_) return 0;  // it is recovering
       if (!group.may_log_dates()) return std::nullopt;
-      auto const& members = group.replica().core().observe().in_force.who.members;
-      auto const voters = std::ranges::count_if(members, &group_member::votes);
-      return group.clock().unix_ms(now, static_cast<std::size_t>(voters));
+      std::size_t voters = 0;
+      for (group_member const& each : group.replica().core().observe().in_force.who.members)
+        voters += each.votes() ? 1 : 0;
+      return group.clock().unix_ms(now, voters);
     }
     runtime::disk_state* synod_database() const noexcept
       requires may_be_on_disk

@@ -116,10 +116,10 @@ class node_probe final : private link_protocol {
                (why.why == another_agreement && protocol_.empty() && !why.expected.empty())) {
       result.found = probe_result::state::running;
     }
-    is_done_[place_of(key)] = !on_result_(result);
+    is_done_[place_of(key)] = on_result_(result) ? 0 : 1;
   }
 
-  bool wants_link(node_id key) const override { return !is_done_[place_of(key)]; }
+  bool wants_link(node_id key) const override { return is_done_[place_of(key)] == 0; }
   void on_dialed(peer_link& link) override {
     adapters::peer_hello hello;
     hello.from.cluster = cluster_;
@@ -150,7 +150,8 @@ class node_probe final : private link_protocol {
   std::string cluster_;
   std::string protocol_;
   std::vector<adapters::peer_location> targets_;
-  std::vector<bool> is_done_;
+  std::vector<std::uint32_t>
+      is_done_;  // flags; a vector of bool costs 60 more functions to compile
   handler on_result_;
   peer_links links_;
 };

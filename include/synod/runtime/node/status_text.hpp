@@ -100,7 +100,7 @@ inline std::string page_of(status_report const& report, std::string_view cluster
       continue;
     }
     out += "<table><tr>";
-    for (char const* const column : table.columns) out.append("<th>").append(column);
+    for (std::string_view const column : table.columns) out.append("<th>").append(column);
     for (std::size_t row = 0, mark = 0; row < table.cells.size(); ++row) {
       bool const is_marked = mark < table.marked.size() && table.marked[mark] == row;
       mark += is_marked ? 1 : 0;

@@ -20,11 +20,14 @@ namespace synod::inline SYNOD_ABI::runtime {
 /// `members` is the number of nodes that must report.
 inline upgrade_status upgrade_of(std::uint32_t in_force, std::vector<node_program> nodes,
                                  std::size_t members) {
-  std::ranges::sort(nodes, {}, &node_program::id);
-  auto const newer =
-      static_cast<std::size_t>(std::ranges::count(nodes, true, &node_program::is_newer));
-  bool const is_held =
-      newer >= members && std::ranges::any_of(nodes, &node_program::holds_upgrades);
+  std::sort(nodes.begin(), nodes.end(), [](auto const& a, auto const& b) { return a.id < b.id; });
+  std::size_t newer = 0;
+  bool has_hold = false;
+  for (node_program const& each : nodes) {
+    newer += each.is_newer ? 1 : 0;
+    has_hold = has_hold || each.holds_upgrades;
+  }
+  bool const is_held = newer >= members && has_hold;
   return {in_force,
           newer == 0 ? upgrade_phase::none
           : is_held  ? upgrade_phase::held

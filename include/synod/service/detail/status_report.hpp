@@ -34,7 +34,7 @@ class status_report {
   };
   struct rows {
     std::string_view title;
-    std::vector<char const*> columns;
+    std::vector<std::string_view> columns;
     std::uint64_t total = 0;  ///< including the rows that did not fit
     std::vector<std::vector<std::string>> cells{};
     std::vector<std::size_t> marked{};  ///< the rows that show trouble, in ascending order
@@ -53,7 +53,7 @@ class status_report {
   }
   /// For the numbers that are added next.
   void label(label_list labels) { labels_ = std::move(labels); }
-  rows& table(std::string_view title, std::vector<char const*> columns, std::uint64_t total) {
+  rows& table(std::string_view title, std::vector<std::string_view> columns, std::uint64_t total) {
     auto at = tables.begin();
     while (at != tables.end() && at->title != title) ++at;
     if (at == tables.end()) at = tables.insert(at, {title, std::move(columns)});

@@ -326,7 +326,7 @@ class recovery {
                          ", not at " + std::to_string(state.last.value));
     }
     for (std::size_t i = 0; i < segments_; ++i) {
-      if (!in_use_[i]) all_.segments[i].sequence = 0;
+      if (in_use_[i] == 0) all_.segments[i].sequence = 0;
     }
     all_.header.sequence = std::max(all_.header.sequence, highest_);
     return {};
@@ -338,7 +338,7 @@ class recovery {
     log_end& end = all_.end;
     end = {first_segment(), block_bytes, 0, 0, std::max<std::uint64_t>(needed_, 1), 0};
     if (end.segment == segments_) return lost_segment();
-    in_use_.assign(segments_, false);
+    in_use_.assign(segments_, 0);
     for (std::optional<std::size_t> i = end.segment; i; i = following()) {
       if (auto const bad = load(*i); bad.code != errc::ok) return bad;
       std::uint64_t const sequence = all_.segments[*i].sequence;
@@ -356,11 +356,11 @@ class recovery {
         end = {*i,           at + whole_blocks(head_bytes + head->bytes),
                head->number, head->checksum,
                head->needed, head->files};
-        in_use_[*i] = true;
+        in_use_[*i] = 1;
       }
-      if (!in_use_[*i]) break;
+      if (in_use_[*i] == 0) break;
     }
-    in_use_[end.segment] = true;
+    in_use_[end.segment] = 1;
     return {};
   }
   bool follows(batch_head const& head) const noexcept {
@@ -378,7 +378,7 @@ class recovery {
     std::optional<std::size_t> newest;
     for (seen_head const& s : seen_) {
       std::uint64_t const sequence = all_.segments[s.segment].sequence;
-      if (s.offset == block_bytes && s.head.segment == sequence && !in_use_[s.segment] &&
+      if (s.offset == block_bytes && s.head.segment == sequence && in_use_[s.segment] == 0 &&
           follows(s.head) && (!newest || sequence > all_.segments[*newest].sequence)) {
         newest = s.segment;
       }
@@ -481,7 +481,7 @@ class recovery {
   std::size_t segments_ = 0;
   std::vector<std::byte> image_;  // of one file
   std::vector<seen_head> seen_;
-  std::vector<bool> in_use_;
+  std::vector<std::uint32_t> in_use_;  // flags; a vector of bool costs 60 more functions to compile
   std::uint64_t durable_ = 0;
   std::uint64_t needed_ = 0;
   std::uint64_t highest_ = 0;  // segment that any head names
