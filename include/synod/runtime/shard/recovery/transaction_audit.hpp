@@ -75,6 +75,7 @@ class transaction_audit {
         if (!one.missing_from.contains(shard) && (one.is_certain || !trace->keys.empty()))
           one.keys[shard] = trace->keys;
       }
+      if (may_lack_unknown_writer(known)) one.missing_from.clear();
       list(one, history);
     }
     for (transaction const id : committed) commit(id, history);
@@ -163,6 +164,13 @@ class transaction_audit {
     };
     return known.is_committed && std::ranges::any_of(known.traces, lacks_decision) &&
            !std::ranges::includes(known.writers, lossy_);
+  }
+  /// Without the decision, any shard above the decider may have been a writer. Naming only the
+  /// known ones would hide the others from the operator.
+  bool may_lack_unknown_writer(facts const& known) const {
+    if (known.is_decided || known.writers.empty()) return false;
+    return std::any_of(lossy_.upper_bound(*known.writers.begin()), lossy_.end(),
+                       [&](group_id each) { return !known.writers.contains(each); });
   }
   /// Whether it is prepared only in forced shards, and a log with the outcome may be compacted.
   bool is_in_doubt(facts const& known) const {
