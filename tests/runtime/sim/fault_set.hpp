@@ -61,7 +61,8 @@ struct fault_plan {
   duration span;
   bool is_bootstrapping = true;  ///< no node has run yet
   bool loses_disks = true;
-  bool bounds_drift = false;  ///< as read leases require
+  bool bounds_drift = false;      ///< as read leases require
+  bool bootstraps_twice = false;  ///< always, instead of in some runs
 };
 
 class fault_set {
@@ -86,7 +87,9 @@ class fault_set {
     bounds_drift_ = plan.bounds_drift;
     std::vector<kind const*> repeated;
     for (kind const& each : kinds()) {
-      if (!sim_.one_in(each.one_run_in) || (each.loses_disks && !plan.loses_disks)) continue;
+      bool const is_planned = plan.bootstraps_twice && each.inject == &fault_set::bootstrap_twice;
+      if ((!sim_.one_in(each.one_run_in) && !is_planned) || (each.loses_disks && !plan.loses_disks))
+        continue;
       if (each.when == timing::repeated) {
         repeated.push_back(&each);
       } else if (each.when == timing::once || plan.is_bootstrapping) {

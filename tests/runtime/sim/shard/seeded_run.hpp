@@ -34,6 +34,8 @@ class seeded_run final : private state_observer {
     plan.is_bootstrapping = world_.one_in(4);
     // The others keep their disks, so that their histories are always checked.
     plan.loses_disks = world_.one_in(2);
+    // Few runs can form a second history, so each of those attempts it.
+    plan.bootstraps_twice = !features_.waits_for_all && setup_.nodes == 3;
     if (!plan.is_bootstrapping) oracle_.expect_deposits("before the faults", work_, admin_);
     sample();
     target_.on_recovery = [this](prepared_recovery const& done) {
