@@ -61,7 +61,7 @@ def precompiled(compiler, text, folder):
     return ["-include", header]
 
 
-def fault_of(slip, done, is_plain):
+def fault_of(slip, done):
     if done.returncode == 0:
         return "it compiles"
     errors = re.findall(r"^.*error: .*", done.stderr, re.MULTILINE)
@@ -69,13 +69,12 @@ def fault_of(slip, done, is_plain):
         return f"the first error does not match `{slip.expect}`"
     if not re.search(slip.shows, done.stderr, re.DOTALL):
         return f"the output does not match `{slip.shows}`"
-    counted = ADDED_BY_GCC.sub(r"\1", done.stderr) if is_plain else done.stderr
-    if slip.max_lines and counted.count("\n") > slip.max_lines:
+    if slip.max_lines and ADDED_BY_GCC.sub(r"\1", done.stderr).count("\n") > slip.max_lines:
         return f"the output has more than {slip.max_lines} lines"
     return None
 
 
-def passes(file, compiler, only, is_plain):
+def passes(file, compiler, only):
     text = file.read_text()
     slips = [slip for slip in slips_in(text) if only in (None, slip.number)]
     if not slips:
@@ -89,7 +88,7 @@ def passes(file, compiler, only, is_plain):
             return False
         for slip in slips:
             done = run([*command, f"-DSLIP={slip.number}"])
-            fault = fault_of(slip, done, is_plain)
+            fault = fault_of(slip, done)
             faults.append(fault)
             print(f"{file.name}: slip {slip.number}: {len(done.stderr.splitlines())} lines", f"FAILED: {fault}" if fault else "")
             if fault or only:
@@ -108,7 +107,7 @@ def main():
     synod = ROOT / "include"
     others = [f"-I{folder}" for folder in options.includes.split(";") if folder and Path(folder).resolve() != synod]
     compiler = [options.cxx, "-std=c++20", "-w", "-I" if options.plain else "-isystem", synod, *others]
-    failed = [file for file in options.files if not passes(file, compiler, options.slip, options.plain)]
+    failed = [file for file in options.files if not passes(file, compiler, options.slip)]
     return 1 if failed else 0
 
 
