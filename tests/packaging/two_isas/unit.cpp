@@ -3,6 +3,7 @@
 // instruction sets.
 #include <array>
 #include <cstdint>
+#include <cstdio>
 #include <string>
 #include <utility>
 #include <vector>
@@ -10,13 +11,20 @@
 #include "synod/ring.hpp"
 #include "synod/ring/batch.hpp"
 
+/// Not by `std::to_string`, which both objects would define, one of them with AVX.
+static std::string numbered(char const* prefix, int number) {
+  char text[32];
+  std::snprintf(text, sizeof text, "%s-%d", prefix, number);
+  return text;
+}
+
 /// A number for all that rings answer, the same whatever they are compiled for.
 std::uint64_t UNIT();
 
 std::uint64_t UNIT() {
   std::vector<synod::ring_node> nodes;
   for (int i = 0; i < 300; ++i) {
-    std::string const name = "node-" + std::to_string(i);
+    std::string const name = numbered("node", i);
     nodes.push_back({name, 1.0, name.substr(5, 1) == "1" ? "one" : "other"});
   }
   auto ring = synod::hash_ring::make(nodes).value();
@@ -31,7 +39,7 @@ std::uint64_t UNIT() {
   std::vector<std::string> keys;
   std::vector<std::uint64_t> hashes;
   for (int i = 0; i < 1000; ++i) {
-    keys.push_back("key-" + std::to_string(i));
+    keys.push_back(numbered("key", i));
     hashes.push_back(synod::hash_ring::hash_of(keys.back()));
     add(ring.owner_index(keys.back()));
     add(ring.owner(keys.back()).size());

@@ -159,7 +159,7 @@ TEST_CASE("voters are matched with the names of a system, in any order", "[quoru
   CHECK(verdict_of(rule, std::array{"c", "a", "b"}) == synod::verdict::won);
   CHECK(verdict_of(rule, std::array{7, 8, 9}) == synod::verdict::won);
   CHECK(to_text(electorate<std::string>::make({"C", "B", "A"}, rule).error()) ==
-        "electorate: the system has no member of this name (0): 'C'");
+        "electorate: the system has no member of this name: 'C'");
   using synod::quorum_node;
   constexpr auto by_id = quorum_node<"1"> & (quorum_node<"2"> | quorum_node<"3">);
   CHECK(verdict_of(by_id, std::array{3, 2, 1}) == synod::verdict::pending);
