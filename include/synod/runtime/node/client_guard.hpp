@@ -22,6 +22,7 @@
 #include "synod/runtime/calls/proposal_filter.hpp"
 #include "synod/runtime/node/access_rules.hpp"
 #include "synod/runtime/node/node_driver.hpp"
+#include "synod/runtime/wire/peer_link.hpp"
 
 namespace synod::inline SYNOD_ABI::runtime {
 

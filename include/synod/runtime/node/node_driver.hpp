@@ -11,11 +11,19 @@
 
 #include "synod/base/detail/abi.hpp"
 #include "synod/base/detail/time.hpp"
-#include "synod/runtime/wire/peer_link.hpp"
 #include "synod/service/detail/service_error.hpp"
 #include "synod/wire/detail/peer_address.hpp"
 
+// Only declared, so that a program on the compiled library does not parse the wire protocol.
+namespace synod::inline SYNOD_ABI::adapters {
+struct peer_options;
+}
+
 namespace synod::inline SYNOD_ABI::runtime {
+
+class peer_link;
+enum class frame_kind : std::uint8_t;
+enum class link_stage : std::uint8_t;
 
 /// The events of a `peer_network`. The caller keeps the link alive during each call.
 class link_events {

@@ -15,6 +15,7 @@
 
 #include "synod/base/detail/abi.hpp"
 #include "synod/runtime/node/alarm_queue.hpp"
+#include "synod/runtime/wire/peer_link.hpp"
 #include "synod/runtime/wire/redial_pause.hpp"
 #include "synod/wire/detail/peer_hello.hpp"
 

@@ -21,6 +21,7 @@
 #include "synod/runtime/node/node_notes.hpp"
 #include "synod/runtime/node/node_probe.hpp"
 #include "synod/runtime/plain/node_settings.hpp"
+#include "synod/runtime/wire/peer_link.hpp"
 #include "synod/service/detail/recovery_notes.hpp"
 
 namespace synod::inline SYNOD_ABI::runtime {

@@ -18,6 +18,7 @@
 
 #include "synod/base/detail/abi.hpp"
 #include "synod/runtime/node/node_driver.hpp"
+#include "synod/runtime/wire/peer_link.hpp"
 #include "synod/sim/detail/node_world.hpp"
 #include "synod/sim/detail/simulated_driver.hpp"
 
