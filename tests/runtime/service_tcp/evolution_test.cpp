@@ -127,7 +127,7 @@ TEST_CASE_METHOD(evolving_service, "records go through three versions under load
 }
 
 TEST_CASE_METHOD(evolving_service, "programs with different versions do not bootstrap together",
-                 "[service]") {
+                 "[service][versions_bootstrap_together]") {
   bool const has_same_number = GENERATE(false, true);  // then only a member differs
   run<first>(1);
   has_same_number ? run<second>(2) : run<third>(2);
