@@ -211,11 +211,13 @@ class disaster {
     }
     if (!is_abandoned && world_.one_in(3)) interrupt_an_execution();
   }
-  /// Without the plan, a directory that was reverted to a time when it was the only survivor serves
-  /// before any witness can object.
+  /// Without the plan, reverted directories serve before any witness can object if they are a
+  /// shard's majority, or date from a time when one was the only survivor.
   bool serves_old_data_alone(node_report const& report) const {
-    return damaged_.contains(static_cast<std::size_t>(report.node.value)) &&
-           (report.pending ? report.pending->nodes.size() : report.history.survivors.size()) == 1;
+    auto const id = static_cast<std::size_t>(report.node.value);
+    return damaged_.contains(id) &&
+           (2 * damaged_.size() > hosts_.at(id).options.replicas ||
+            (report.pending ? report.pending->nodes.size() : report.history.survivors.size()) == 1);
   }
   void apply_and_cancel(node_report const& report) {
     auto const id = static_cast<std::size_t>(report.node.value);
